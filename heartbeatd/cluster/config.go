@@ -163,6 +163,8 @@ type Saved struct {
 	Down, Lost []string
 	// Single says that the cluster had no other node before the reload.
 	Single bool
+	// StopTimeExtended says that the peers have confirmed the longer stop time of a reload.
+	StopTimeExtended bool
 }
 
 // SavedLine is the state of one line of haresources on this node.

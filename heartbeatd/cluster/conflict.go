@@ -11,6 +11,7 @@ type claim struct {
 	runs        bool // Something of the group runs there. This counts only in maintenance mode.
 	heartbeat   bool // The node runs Heartbeat 3.0.6, which does not know these rules.
 	leftovers   bool // The node found the group running at its start. This counts only against Heartbeat 3.0.6.
+	outvotes    bool // The node has won the vote of the witness against the other one (outvoted.go).
 	failed      bool // The node could not start the group.
 	took        bool // The node took the group over because the owner seemed dead.
 	rank        int  // This is the node's place among the candidates. The preferred node has the lowest.
@@ -26,6 +27,8 @@ func givesWay(ours, theirs claim) bool {
 		return ours.leftovers // Otherwise Heartbeat stops its resources and restarts; settleWithReal checks that.
 	case theirs.maintenance:
 		return theirs.runs
+	case ours.outvotes != theirs.outvotes:
+		return theirs.outvotes
 	case ours.failed != theirs.failed:
 		return ours.failed
 	case ours.took != theirs.took:
@@ -51,7 +54,7 @@ func (c *classic) classesLost(both Class) (lost Class) {
 		}
 		running, _ := c.running(cl)
 		ours := claim{
-			maintenance: n.handsOff(), runs: len(running) > 0, leftovers: c.adopted&cl != 0,
+			maintenance: n.handsOff(), runs: len(running) > 0, leftovers: c.adopted&cl != 0, outvotes: n.quorum.outvotes(p),
 			failed: c.failedHere(cl), took: c.reportedTook()&cl != 0, rank: rankIn(cl),
 		}
 		theirs := claim{
@@ -81,7 +84,7 @@ func (c *classic) classesLostUnnoticed() (lost Class) {
 func (k *many) losesTo(p *peer, i int) bool {
 	n := k.n
 	return givesWay(
-		claim{maintenance: n.handsOff(), runs: n.here[i].state != GroupStopped, took: k.groups[i].took, rank: k.rank(n.self, i)},
+		claim{maintenance: n.handsOff(), runs: n.here[i].state != GroupStopped, outvotes: n.quorum.outvotes(p), took: k.groups[i].took, rank: k.rank(n.self, i)},
 		claim{maintenance: p.inMaintenance(), runs: n.runsThere(p, i), took: p.res.many.took[i], rank: k.rank(p, i)})
 }
 
@@ -92,6 +95,6 @@ func (l *legacy) groupsLostTo(p *peer) []int {
 	return slices.DeleteFunc(append(n.cfg.groupsNotOf(n.cfg.Node), n.cfg.groupsOf(n.cfg.Node)...), func(g int) bool {
 		cl := n.classAt(n.self, g)
 		theirs := claim{maintenance: p.inMaintenance(), runs: cl == HoldForeign || n.runsThere(p, g), rank: rankIn(cl.swap())}
-		return !givesWay(claim{rank: rankIn(cl)}, theirs)
+		return !givesWay(claim{outvotes: n.quorum.outvotes(p), rank: rankIn(cl)}, theirs)
 	})
 }

@@ -15,6 +15,7 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 	switch t := m.Get("t"); t {
 	case "status":
 		n.members.status(p, m)
+		n.quorum.updateOverlap(p)
 	case "reqnodes":
 		n.members.reqnodes(p)
 	case "repnodes":

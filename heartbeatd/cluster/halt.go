@@ -31,11 +31,17 @@ func (n *Node) runsSomething() bool {
 		return true
 	}
 	for g := range n.here {
-		if j := n.jobs.of(g); n.here[g].state.runs() && (j == nil || !slices.Contains(j.empty, g)) {
+		if n.runsHere(g) {
 			return true
 		}
 	}
 	return false
+}
+
+// runsHere reports whether a part of group g may run. The stop of a group that was already stopped does not count.
+func (n *Node) runsHere(g int) bool {
+	j := n.jobs.of(g)
+	return n.here[g].state.runs() && (j == nil || !slices.Contains(j.empty, g))
 }
 
 // LastConfirmed is what the next run of the daemon has to know, if this one is killed; zero: nothing.
@@ -52,10 +58,7 @@ func (n *Node) LastConfirmed() (at time.Time) {
 
 // lastConfirmed returns the time from which the stop time counts.
 func (s *shutdown) lastConfirmed() time.Time {
-	if at := s.confirmedByPeer(); at.After(s.resumed) {
-		return at
-	}
-	return s.resumed
+	return later(s.confirmedByPeer(), later(s.resumed, s.extension.from))
 }
 
 // confirmedByPeer includes the previous incarnation, whose groups still run.
@@ -106,6 +109,7 @@ func (s *shutdown) evidence() arbiter.Stop {
 		e.Confirmed = p.vote.confirmed.After(n.witness.ChangedAt())
 		e.PeerBarred = n.now.After(e.Begin) && n.peerBarred()
 		e.PeerAlone = p.vote.known && p.vote.mind.Word == quorum.Alone
+		e.Outvoted = n.quorum.outvotedBy(p)
 	}
 	return e
 }

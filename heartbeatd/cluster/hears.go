@@ -60,6 +60,7 @@ type vote struct {
 	deadAt   time.Time               // noticed here
 	failover arbiter.FailoverVerdict // This verdict was last acted on.
 	off      arbiter.OffProof
+	overlap  overlap
 }
 
 // mutual reports whether the peer's current incarnation has sent its quorum state and hears this node.
@@ -150,6 +151,12 @@ func (e *quorumEvidence) hearVote(p *peer, m *message.Message) bool {
 	e.readVote(p, said)
 	if p.Proved() {
 		v.names = m.Get(fieldWitness)
+	}
+	if e.outvotes(p) {
+		e.notifyOutvoted(p)
+		if p.declaredDead() && !p.fencedHere() { // A fenced peer's return shows that its fence device is unreliable.
+			return false
+		}
 	}
 	seq, _ := hexField(m, "seq")
 	hears, at := e.heardBy(m.Get(fieldHears))

@@ -140,6 +140,9 @@ func (n *Node) runJob(j *job) {
 		n.services.JobBegins(j.groups)
 	}
 	n.strays.JobBegins(j.groups)
+	if p := n.partner(); p != nil && j.kind == Acquire {
+		p.vote.overlap.startedAfter = p.LastReceived()
+	}
 	run := Run{Job: j.id, Kind: j.kind, Groups: j.groups, Taking: j.taking, Direct: j.direct, From: j.from,
 		Kill: n.services.Killable(j.groups), Start: j.start, Absent: n.absentIn(j.groups)}
 	if j.kind == Acquire {

@@ -26,6 +26,9 @@ func (n *Node) begin() {
 	if n.shutdown.confirmed.IsZero() {
 		n.shutdown.confirmed = n.now // what is found running here has the time of no_quorum to stop
 	}
+	if n.shutdown.extension.from.After(n.now) {
+		n.shutdown.extension.from = n.now
+	}
 	n.members.dtDropAt = n.now.Add(raisedFor)
 	n.silence.Start(n.now.Add(n.cfg.Initdead + n.cfg.Deadtime))
 	n.members.keepaliveAt = n.now.Add(n.cfg.Keepalive)

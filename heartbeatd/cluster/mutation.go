@@ -61,4 +61,5 @@ const (
 	forgetPromises     // a lost node is waited for by what it said, also after a restart
 	forgetStuck        // a group that could not be stopped is no better after a reload
 	returnUnheard      // a node that stood still gives nothing back by what it knew before
+	trustTheClock      // The vote decides about a group that runs on both nodes.
 )

@@ -31,7 +31,7 @@ func (e *quorumEvidence) promise() Quorum {
 			q.Policy = quorum.Freeze
 		}
 	}
-	q.Time += arbiter.WatchdogWait(e.n.cfg.FixedWatchdog, shortest)
+	q.Time += arbiter.WatchdogWait(e.n.cfg.FixedWatchdog, shortest) + e.n.shutdown.announcedExtension()
 	return q
 }
 

@@ -158,6 +158,9 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	n.initFencing()
 	n.initWitness()
 	n.shutdown.confirmed = saved.Confirmed
+	if saved.StopTimeExtended && !saved.Confirmed.IsZero() {
+		n.shutdown.extension.from = saved.Confirmed.Add(reloadMargin)
+	}
 	n.initHere(saved)
 	n.initInterrupted(saved)
 	n.maint = saved.Maintenance

@@ -92,9 +92,12 @@ func (n *Node) groupsResumed() {
 	}
 }
 
-// staysLost reports whether this node must not tell p that it hears it, because this node may be about to reset itself.
-// Otherwise p would take it for a second owner, and might stop the groups that it has taken over.
+// staysLost reports whether this node must not tell p that it hears it, because one of them may have to reset itself.
+// Otherwise the loser's deadline would move on, and the winner might stop the groups that it has taken over.
 func (n *Node) staysLost(p *peer) bool {
+	if n.quorum.outvotes(p) || n.quorum.outvotedBy(p) {
+		return true
+	}
 	if !n.cfg.PauseWithoutQuorum || !n.shutdown.mustStop() {
 		return false
 	}

@@ -63,6 +63,7 @@ type peerPicture struct {
 
 	keys      []string // These are the fingerprints of its keys, or nil if it does not report them.
 	absent    []string // These are the words of fieldAbsent.
+	runsAny   bool     // It runs a group of its own haresources.
 	openEdit  bool     // It may run resources that belong to none of its lines.
 	unchecked bool     // It has not yet checked whether it could serve.
 	left      []string // These resources kept running when its daemon was stopped in maintenance mode.
@@ -148,7 +149,7 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 		return
 	}
 	pic := &p.picture
-	pic.seq, pic.at, pic.runs = seq, n.now, runs
+	pic.seq, pic.at, pic.runs, pic.runsAny = seq, n.now, runs, anyRuns(runs)
 	pic.ails = readTroubles(m.Get(fieldAils))
 	pic.backups, pic.proofs = BackupReport(m.Get(fieldBackups)), ProofReport(m.Get(fieldProofs))
 	pic.absent = strings.Fields(m.Get(fieldAbsent))

@@ -97,6 +97,7 @@ func (n *Node) quorumTimers() {
 			p.vote.deadAt = time.Time{}
 		case p.vote.deadAt.IsZero():
 			p.vote.deadAt = n.now
+			p.vote.overlap.forced, p.vote.overlap.keptWhenLost = false, p.inMaintenance()
 		}
 	}
 	if n.shutdown.phase == lingering {

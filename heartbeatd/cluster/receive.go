@@ -142,7 +142,11 @@ func (n *Node) receive(linkName string, frame []byte) {
 		}
 		return
 	}
-	if !n.members.tooEarly(p, t, m) && !n.quorum.deaf(p, t) {
+	if n.members.tooEarly(p, t, m) {
+		return
+	}
+	deferred := n.quorum.deferReport(p, t, m)
+	if !deferred && !n.quorum.deaf(p, t) {
 		n.dispatch(p, m)
 	}
 }

@@ -29,6 +29,7 @@ type shutdown struct {
 	confirmed time.Time // the last status that others got, in a run before this one
 	alarmed   time.Time // when the last Emergency was raised
 	resumed   time.Time // The stop time began again at this time.
+	extension stopExtension
 }
 
 type shutdownPhase uint8
@@ -42,7 +43,7 @@ const (
 const (
 	lingerFor    = time.Second
 	reloadPoll   = 200 * time.Millisecond
-	reloadMargin = 10 * time.Second // added to the announced deadtime while we restart
+	reloadMargin = 10 * time.Second // added to the announced deadtime and stop time while we restart
 )
 
 func (s *shutdown) begin() {
@@ -194,6 +195,11 @@ func (s *shutdown) tryReload() {
 		s.at = n.now.Add(reloadPoll)
 		return
 	}
+	if s.awaitsExtension() {
+		s.requestExtension()
+		s.at = n.now.Add(reloadPoll)
+		return
+	}
 	n.alerts.Flush(n.alertSnapshot())
 	n.log(Info, "Restarting heartbeat.")
 	s.raisedDT = true
@@ -204,7 +210,7 @@ func (s *shutdown) tryReload() {
 	n.do(StopClients{})
 	n.log(Info, "Performing heartbeat restart exec.")
 	saved := n.saved()
-	saved.Single = len(n.others) == 0
+	saved.Single, saved.StopTimeExtended = len(n.others) == 0, s.extensionConfirmed()
 	for _, p := range n.others {
 		if p.State().Unfenced() || p.failed() && !n.cfg.Fencing {
 			saved.Lost = append(saved.Lost, p.name)

@@ -15,13 +15,17 @@ func TestStopTimeHoldsInEveryOrder(t *testing.T) {
 		"node1 hb_standby all", "node1 stops", "node1 reloads", "node2 reloads", "node1 is-killed; node1 boots",
 		"node1 hb_maint on; node1 hb_maint off",
 	} {
+		wait := "22s"
+		if event == "node1 reloads" { // A reload extends the stop time by 10 s, to which the peer adds its margin.
+			wait = "33s"
+		}
 		for _, cut := range []string{"cut node1", "cut to=node1", "cut from=node1"} {
 			cut = "node1 witness unreachable; " + cut
 			for _, gap := range []string{"0s", "1s", "2500ms"} {
 				for _, order := range [][2]string{{event, cut}, {cut, event}} {
 					steps := fmt.Sprintf("%s; wait %s; %s", order[0], gap, order[1])
 					t.Run(steps, func(t *testing.T) {
-						newHarness(t).run(hangingPair).run("%s; wait 22s; runs a=node2", steps)
+						newHarness(t).run(hangingPair).run("%s; wait %s; runs a=node2", steps, wait)
 					})
 				}
 			}

@@ -144,8 +144,9 @@ func (f witnessFacts) Peer() witnessclient.Peer {
 	return witnessclient.Peer{
 		Name: p.name, InContact: p.together(), Confirms: n.quorum.fresh(v.confirmed) || n.mutated(joinUnheard), Left: p.shutDown(), DeadAt: v.deadAt, Off: v.off,
 		LastStatus: p.lastStatus, LastContact: v.sign, State: v.mind, Witness: v.names, ReachesWitness: v.witness,
-		Unaware: n.cfg.PauseWithoutQuorum && !v.confirmed.After(n.witness.ChangedAt()),
-		Reset:   p.givesWay && p.declaredDead() && n.quorum.hasStopped(p),
+		Unaware:    n.cfg.PauseWithoutQuorum && !v.confirmed.After(n.witness.ChangedAt()),
+		MayOverlap: n.quorum.needsVote(p),
+		Reset:      p.givesWay && p.declaredDead() && n.quorum.hasStopped(p),
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/writer"
@@ -36,6 +37,10 @@ func (d *Daemon) execAgain(args []string, s cluster.Saved) int {
 	}
 	if d.reloadAccepted.Load() || len(s.Groups) > 0 {
 		limit = reloadFinishLimit
+		if d.quorum.Policy == quorum.Stop {
+			// The peers' stop times run while this node confirms no heartbeat, and their stop begins after about twice this time.
+			limit = min(limit, (d.conf.HA.Deadtime+d.quorum.Time/2)/2)
+		}
 	}
 	d.finishWithin(limit)
 	d.generation = max(d.generation, s.UsedGeneration)

@@ -23,6 +23,7 @@ type Agreement struct {
 	Confirmed         bool // The peer has confirmed a recent heartbeat.
 	WitnessUsable     bool // Both nodes reach the same witness.
 	PeerOverratesCopy bool // The peer may take an out-of-date copy for current.
+	MayOverlap        bool // The peer has lost the vote, and has not shown yet that it runs no group of this node.
 }
 
 // Decide returns the next state.
@@ -35,7 +36,7 @@ func (a Agreement) Decide() Decision[quorum.Mind] {
 		next = a.State.Won()
 	case a.SoleOwner && a.State.Keeps(): // Otherwise a reboot would forget that this node was active last.
 		next = a.State.Won()
-	case !a.InContact, GivesUpVote(a.State, next) && a.PeerOverratesCopy:
+	case !a.InContact, a.MayOverlap, GivesUpVote(a.State, next) && a.PeerOverratesCopy:
 		next = a.State
 	case !a.Confirmed && (GivesUpVote(a.State, next) || next.Word == quorum.Both && a.State.Word != quorum.Both):
 		next = a.State // The node would count as cut off at once, and stop its groups.

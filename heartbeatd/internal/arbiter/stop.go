@@ -28,6 +28,7 @@ type Stop struct {
 	PeerAlone  bool // The peer has said that it continues alone.
 	Agreed     bool // The two nodes are in contact, and both take part.
 	Stopping   bool // The daemon is already stopping its groups.
+	Outvoted   bool // The peer has won the vote, and has started a group that still runs here (Overlap).
 	PeerBarred bool // The peer has recorded that its copies are stale, so it can start none of the groups that run here.
 
 	Pause    Pause
@@ -65,6 +66,8 @@ func (s Stop) Decide() Decision[StopVerdict] {
 	case s.Pause == Paused:
 		return s.whilePaused()
 	case s.MayContinue():
+	case s.Outvoted:
+		return because(ResetMachine, "PEER has won the vote and has taken over groups that still run on this node, which was probably paused")
 	case s.Now.Add(s.Keepalive).After(s.Limit): // The next decision would come too late.
 		return because(ResetMachine, "this node is cut off from the cluster and could not stop all resources in time")
 	case s.Stopping, s.Pause == Pausing:

@@ -14,7 +14,8 @@ import (
 // leftovers are those that Resume has returned.
 func Save(lines []plan.Line, s cluster.Saved, leftovers []plan.Resource) state.Held {
 	h := state.Held{Class: s.Held.String(), Took: s.Took.String(), Groups: s.Groups, Idle: s.Idle, Dead: s.Dead,
-		PerGroup: s.PerGroup, Pinned: s.Pinned, Away: s.Away, Found: s.Found, Down: s.Down, Lost: s.Lost, Single: s.Single}
+		PerGroup: s.PerGroup, Pinned: s.Pinned, Away: s.Away, Found: s.Found, Down: s.Down, Lost: s.Lost, Single: s.Single,
+		StopTimeExtended: s.StopTimeExtended}
 	for i, l := range lines {
 		line := state.HeldGroup{Home: l.Home, Runs: slices.Contains(s.Groups, l.Key()), Resources: SaveResources(l.Resources)}
 		if s.Lines != nil {
@@ -79,7 +80,7 @@ func loadLines(h *state.Held) (lines []plan.Line, s plan.State) {
 
 // Resume translates what Save has returned to the present lines. The leftovers must be stopped, from the last to the first.
 func Resume(h state.Held, lines []plan.Line) (s cluster.Saved, leftovers []plan.Resource) {
-	s = cluster.Saved{Found: h.Found, Dead: h.Dead, PerGroup: h.PerGroup, Down: h.Down, Lost: h.Lost, Single: h.Single}
+	s = cluster.Saved{Found: h.Found, Dead: h.Dead, PerGroup: h.PerGroup, Down: h.Down, Lost: h.Lost, Single: h.Single, StopTimeExtended: h.StopTimeExtended}
 	s.Held, _ = cluster.ParseClass(h.Class)
 	s.Took, _ = cluster.ParseClass(h.Took)
 	if len(h.Lines) == 0 && len(h.Groups) > 0 { // An earlier release has saved only the keys.

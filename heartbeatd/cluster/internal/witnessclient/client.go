@@ -22,14 +22,15 @@ type Config struct {
 
 // Peer is what this node knows about the other node.
 type Peer struct {
-	Name      string
-	InContact bool      // The two nodes hear each other.
-	Confirms  bool      // It has confirmed a recent heartbeat of this node.
-	Unaware   bool      // It has yet to confirm the present state, without which this node cannot pause its groups.
-	Left      bool      // It has stopped gracefully.
-	DeadAt    time.Time // It is zero while the peer is not dead.
-	Off       arbiter.OffProof
-	Reset     bool // This is arbiter.Agreement.PeerReset.
+	Name       string
+	InContact  bool      // The two nodes hear each other.
+	Confirms   bool      // It has confirmed a recent heartbeat of this node.
+	Unaware    bool      // It has yet to confirm the present state, without which this node cannot pause its groups.
+	Left       bool      // It has stopped gracefully.
+	DeadAt     time.Time // It is zero while the peer is not dead.
+	Off        arbiter.OffProof
+	Reset      bool // This is arbiter.Agreement.PeerReset.
+	MayOverlap bool // This is arbiter.Agreement.MayOverlap.
 
 	LastStatus  time.Time
 	LastContact time.Time // Its last status that confirmed a heartbeat of this node arrived at this time.

@@ -22,7 +22,7 @@ func (c *Client) Agree(leaving bool) {
 	shared := p.ReachesWitness && (p.Witness == "" || p.Witness == c.witness)
 	next := arbiter.Agreement{
 		State: c.state, Peer: p.State, First: c.cfg.First, InContact: p.InContact && !leaving, Confirmed: p.Confirms, Off: p.Off, PeerReset: p.Reset,
-		WitnessUsable: shared && c.Usable(), PeerOverratesCopy: c.facts.PeerOverratesCopy(), SoleOwner: c.facts.SoleOwner(),
+		WitnessUsable: shared && c.Usable(), PeerOverratesCopy: c.facts.PeerOverratesCopy(), SoleOwner: c.facts.SoleOwner(), MayOverlap: p.MayOverlap,
 	}.Decide().Verdict
 	if next != c.state {
 		c.become(next)
