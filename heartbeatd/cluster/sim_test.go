@@ -42,6 +42,7 @@ func (w *simWorld) play() *simWorld {
 	w.fallIll(chaos)
 	w.maintenance(chaos)
 	w.quorumFaults(chaos)
+	w.clockPauses(chaos)
 	w.perGroup.operate(chaos)
 	w.RunUntil(chaos)
 	w.heal()
@@ -514,6 +515,7 @@ func TestMutations(t *testing.T) {
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",
 		forgetStuck:             "calling a group running after a reload that could not be stopped",
 		returnUnheard:           "giving groups back by what a node knew before it stood still",
+		trustTheClock:           "giving way to a node whose clock has missed its stop time",
 	} {
 		t.Run(name, func(t *testing.T) {
 			if rareScenes[m] != nil {

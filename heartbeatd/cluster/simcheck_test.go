@@ -24,7 +24,7 @@ func (w *simWorld) activate(n *simNode, g int) {
 		}
 		if o.active[g] {
 			w.note("group %d active on %s and %s", g, n.name, o.name)
-			if !w.excused(n, o) {
+			if !w.excused(n, o) && !w.excusedByPause(n, o, g) {
 				w.fail("H1: group %d is started on %s while it is active on %s", g, n.name, o.name)
 			}
 		}

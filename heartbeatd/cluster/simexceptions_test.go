@@ -30,6 +30,7 @@ const (
 	daemonNotRunning         exception = "daemonNotRunning"
 	exitWithError            exception = "exitWithError"
 	leftRunning              exception = "leftRunning"
+	clockWasPaused           exception = "clockWasPaused"
 )
 
 // These exceptions are under the heading "The state at the end".

@@ -15,13 +15,14 @@ import (
 // they are.
 
 type simQuorum struct {
-	rng   *rand.Rand
-	baton quorum.Baton // what the witness has on its disk, and in its memory
-	other quorum.Baton // that of another witness, which a changed haext.cf may name
-	run   int          // counts its starts
-	off   bool
-	cut   []time.Duration // until then nothing passes between a node and the witness
-	sick  *simNode        // its hb_quorum cannot be written
+	rng         *rand.Rand
+	baton       quorum.Baton // what the witness has on its disk, and in its memory
+	other       quorum.Baton // that of another witness, which a changed haext.cf may name
+	run         int          // counts its starts
+	off         bool
+	pausedUntil time.Duration   // Requests wait for the witness until then.
+	cut         []time.Duration // until then nothing passes between a node and the witness
+	sick        *simNode        // its hb_quorum cannot be written
 
 	reverts bool   // A node is reverted, and the witness has no faults.
 	counter uint64 // This is the highest state counter that has reached the witness.
@@ -281,7 +282,7 @@ func (n *simNode) toWitness(name string, r quorum.Request) {
 	}
 	passes := func() bool { return !q.off && (w.heldBack || q.reverts || q.cut[n.i] <= w.Now() && q.rng.IntN(20) > 0) }
 	for range 1 + q.rng.IntN(8)/7 {
-		w.After(way(), func() {
+		w.After(max(q.pausedUntil-w.Now(), 0)+way(), func() {
 			if !passes() {
 				return
 			}

@@ -12,6 +12,10 @@ var quorumScenes = map[mutation]func(w *simWorld, chaos time.Duration){
 			w.After(w.base.Deadtime+2*time.Second, func() { w.nodes[0].pause(time.Minute) })
 		})
 	},
+	// A virtual machine resumes after the failover.
+	trustTheClock: func(w *simWorld, chaos time.Duration) {
+		w.After(chaos/3, func() { w.nodes[0].pauseWithClock(25*time.Second, true) })
+	},
 	// A node in maintenance mode keeps its groups behind a cut, and the daemon of its peer restarts.
 	forgetPromises: func(w *simWorld, chaos time.Duration) {
 		w.After(chaos/4, func() {

@@ -88,20 +88,21 @@ func (w *simWorld) record(from, to *simNode, medium, t string, frame []byte) {
 }
 
 type simNode struct {
-	w      *simWorld
-	i      int
-	name   string
-	clock  sim.Clock
-	core   *Node // nil: the daemon does not run
-	boot   int   // counts starts of the daemon
-	power  bool
-	gen    uint64
-	known  map[string]uint64 // on its disk
-	paused time.Duration     // stopped until then
-	downAt time.Duration     // when the power went last
-	inbox  []func()
-	tick   *sim.Timer
-	inputs simInputs
+	w          *simWorld
+	i          int
+	name       string
+	clock      sim.Clock
+	core       *Node // nil: the daemon does not run
+	boot       int   // counts starts of the daemon
+	power      bool
+	gen        uint64
+	known      map[string]uint64 // on its disk
+	paused     time.Duration     // stopped until then
+	downAt     time.Duration     // when the power went last
+	inbox      []func()
+	clockPause simClockPause
+	tick       *sim.Timer
+	inputs     simInputs
 
 	active    []bool          // group g is or may be active on this machine
 	crashed   []bool          // was active when the power went, nobody made sure it is gone
@@ -359,6 +360,12 @@ func (n *simNode) pause(d time.Duration) {
 	}
 	w.note("%s: paused for %s", n.name, d)
 	n.watchdog(d)
+	n.suspend(d)
+}
+
+// suspend delays all events of the daemon.
+func (n *simNode) suspend(d time.Duration) {
+	w := n.w
 	n.silent = max(n.silent, w.Now()+d)
 	n.paused = w.Now() + d
 	w.After(d, func() {
@@ -418,6 +425,7 @@ func (n *simNode) carryOut(a Action) {
 		w.heardMove(n, a.Text)
 		w.heardReturn(n, a.Text)
 		n.checkAlarm(a.Text)
+		n.checkGivingWay(a.Text)
 	case Alert:
 		w.heardAlert(n, a)
 	case Remember:
@@ -497,7 +505,7 @@ func (n *simNode) carryOut(a Action) {
 		stuck := n.core.groupsIn(GroupStuck)
 		n.core, n.reexec = nil, true
 		boot := n.boot
-		w.After(w.Between(20*time.Millisecond, 300*time.Millisecond), func() {
+		w.After(n.execTime(a.Saved), func() {
 			if n.boot == boot && n.power && n.core == nil {
 				n.reexec = false
 				if w.copiedScripts() { // haresources has changed, too
@@ -527,7 +535,7 @@ func (n *simNode) run(a Run) {
 	at := time.Duration(0)
 	step := func(d time.Duration, f func()) {
 		at += d
-		w.After(at, func() {
+		n.afterOwnTime(at, func() {
 			if n.boot == boot && n.power {
 				f()
 			}
@@ -608,7 +616,7 @@ func (n *simNode) run(a Run) {
 
 // kill ends only the daemon: its resources go on running, and somebody starts it again.
 func (n *simNode) kill(down time.Duration) {
-	if n.core == nil {
+	if n.core == nil || n.clockPause.until > n.w.Now() {
 		return
 	}
 	n.w.note("%s: daemon killed", n.name)
@@ -656,7 +664,7 @@ func (n *simNode) crash(off time.Duration) {
 			delete(w.false_, k) // it believes nothing any more, and is as dead as others believe
 		}
 	}
-	n.confirmed, n.unwritten = time.Time{}, nil
+	n.confirmed, n.unwritten, n.clockPause = time.Time{}, nil, simClockPause{}
 	n.power, n.core, n.paused, n.reexec, n.downAt = false, nil, 0, false, w.Now()
 	n.maint.powerOff()
 	n.tick.Stop()

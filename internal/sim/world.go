@@ -178,3 +178,9 @@ func (c Clock) Until(now time.Duration, t time.Time) time.Duration {
 	}
 	return time.Duration(float64(d)/(1+c.Drift)) + 2
 }
+
+// Paused returns the clock as it is after a pause of length d, which it has not counted.
+func (c Clock) Paused(d time.Duration) Clock {
+	c.Start = c.Start.Add(-d - time.Duration(float64(d)*c.Drift) + 2) // Rounding must not turn it back.
+	return c
+}

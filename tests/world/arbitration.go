@@ -26,9 +26,10 @@ type arbitration struct {
 	unwritten *cluster.Unwritten // These two last until the next boot.
 	confirmed time.Time
 
-	asker    quorum.Asker
-	watchdog int // It counts the times that the watchdog was fed or disarmed.
-	paused   []int
+	asker      quorum.Asker
+	watchdog   int    // It counts the times that the watchdog was fed or disarmed.
+	disarmedBy uint64 // This generation of the daemon has closed the watchdog.
+	paused     []int
 }
 
 func (h *heart) recall(c *cluster.Config, saved *cluster.Saved) {
@@ -82,6 +83,7 @@ func (h *heart) arbitrationAction(a cluster.Action) {
 		}
 		h.feedWatchdog(a.Within)
 	case cluster.DisarmWatchdog:
+		h.disarmedBy = h.gen
 		h.watchdog++
 	case cluster.Emergency:
 		h.m.reboot(a.Reason)
@@ -146,12 +148,12 @@ func (h *heart) feedWatchdog(within time.Duration) {
 	if within > 0 {
 		timeout = min(timeout, within.Truncate(second))
 	}
-	if w.init == nil || !w.init.watchdog || within > 0 && within < watchdog.Shortest {
+	if w.init == nil || !w.init.watchdog || h.disarmedBy == h.gen || within > 0 && within < watchdog.Shortest {
 		return
 	}
 	h.watchdog++
 	fed := h.watchdog
-	w.After(timeout, func() {
+	h.m.afterOwnTime(timeout, func() {
 		if h.watchdog == fed && h.m.boot == boot {
 			h.m.reboot("the watchdog has expired")
 		}
@@ -164,6 +166,10 @@ func (h *heart) askWitness(r quorum.Request) {
 		return w.cables.management[h.m.i] == 0 && w.cables.witness == 0 && (w.calm || !w.Chance(w.c.Loss))
 	}
 	if !reachable() {
+		return
+	}
+	if wait := w.witnessResumes - w.Now(); wait > 0 {
+		h.after(wait, func() { h.askWitness(r) })
 		return
 	}
 	answer, took := w.vote.Handle(r, strconv.Itoa(w.witnessBoots)), w.Between(time.Millisecond, 30*time.Millisecond)
@@ -182,8 +188,8 @@ func (h *heart) askWitness(r quorum.Request) {
 	})
 }
 
-// paused reports whether the group is frozen on a Primary that can complete no write.
+// paused reports whether the group is frozen on a Primary that can complete no write, or was taken from a paused machine.
 func (s *service) paused() bool {
 	x := s.pair.State(s.m.i)
-	return !s.active && s.fs.mounted && (x.Suspended || !x.Met && x.Disk < wire.UpToDate)
+	return s.m.clockPause.overtaken || !s.active && s.fs.mounted && (x.Suspended || !x.Met && x.Disk < wire.UpToDate)
 }

@@ -21,7 +21,7 @@ func (w *World) activate(s *service) {
 	o := s.m.peer().services[s.g]
 	if o.active {
 		w.note("group %d is active on %s and %s", s.g, s.m, o.m)
-		if !w.except("splitBrainWithoutFencing", w.excused()) {
+		if !w.except("splitBrainWithoutFencing", w.excused()) && !w.excusedByPause(s, o) {
 			w.fail("H1", "group %d is started on %s while it is active on %s", s.g, s.m, o.m)
 		}
 	}
@@ -39,6 +39,7 @@ func (w *World) heardLog(m *machine, text string) {
 	if !m.reverted && strings.Contains(text, "has seen a later state of this node") {
 		w.fail("Q4", "%s was not reverted, but logs %q", m, text)
 	}
+	w.checkGivingWay(m, text)
 	p := m.peer()
 	k := [2]int{m.i, p.i}
 	switch text {

@@ -61,7 +61,11 @@ func (c *client) ask() {
 			if s.app.run != run || !s.app.ready || s.app.hung || !s.vip || !s.m.power {
 				return
 			}
+			overtaken := s.m.clockPause.overtaken && s.m.peer().services[c.g].fs.mounted
 			s.app.change(record, number, sync, func() {
+				if sync && overtaken {
+					w.fail("X1", "%s acknowledges a write of group %d after its pause, although its peer has taken over", s.m, c.g)
+				}
 				if w.reachable(s.m) {
 					w.stats.Acked++
 					if sync {
@@ -83,7 +87,7 @@ func (c *client) server() *service {
 	if !answers(c.found) {
 		c.found = nil
 		for _, m := range w.machines {
-			if answers(m) {
+			if answers(m) && !m.asleep() { // A paused machine answers no ARP request.
 				c.found = m
 			}
 		}

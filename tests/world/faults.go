@@ -40,6 +40,9 @@ var faults = map[string]func(w *World, m *machine, f Fault){
 	"power on":        func(w *World, m *machine, f Fault) { m.on() },
 	"break":           breakMachine,
 	"pause":           func(w *World, m *machine, f Fault) { m.pause(f.For) },
+	"pause vm":        func(_ *World, m *machine, f Fault) { m.pauseWithClock(f.For, packetsQueued) },
+	"suspend vm":      func(_ *World, m *machine, f Fault) { m.pauseWithClock(f.For, packetsLost) },
+	"pause witness":   func(w *World, _ *machine, f Fault) { w.witnessResumes = max(w.witnessResumes, w.Now()+f.For) },
 	"kill drbdd":      func(w *World, m *machine, f Fault) { m.killDrbdd(f.For) },
 	"kill heartbeatd": func(w *World, m *machine, f Fault) { m.killHeart(f.For) },
 	"stop heartbeatd": func(w *World, m *machine, f Fault) {

@@ -68,6 +68,9 @@ func (w *World) cluster() {
 		w.base = w.init.coreConfig(w.base)
 	}
 	w.net = sim.NewNet(w.World, func(to int, medium string, frame []byte) {
+		if w.machines[to].losesPackets() {
+			return
+		}
 		w.machines[to].heart.delivered(frame)
 		w.machines[to].heart.event(cluster.Packet{Link: medium, Frame: frame})
 	})

@@ -14,12 +14,13 @@ type machine struct {
 	name  string
 	clock sim.Clock
 
-	power   bool
-	booting bool          // heartbeat is not started yet
-	boot    int           // counts power-ons and power cuts
-	paused  time.Duration // stands still until then
-	inbox   []func()
-	writes  []func(ok bool) // These wait for the system disk.
+	power      bool
+	booting    bool          // heartbeat is not started yet
+	boot       int           // counts power-ons and power cuts
+	paused     time.Duration // stands still until then
+	inbox      []func()
+	clockPause clockPause
+	writes     []func(ok bool) // These wait for the system disk.
 
 	heart    *heart
 	services []*service // by group
@@ -50,7 +51,7 @@ func (m *machine) asleep() bool { return m.paused > m.w.Now() }
 // while it stands still.
 func (m *machine) after(d time.Duration, f func()) {
 	boot := m.boot
-	m.w.After(d, func() {
+	m.afterOwnTime(d, func() {
 		if m.boot == boot && m.power {
 			m.post(f)
 		}
@@ -79,6 +80,7 @@ func (m *machine) off() {
 	w.died(m)
 	m.power, m.booting, m.paused, m.inbox, m.writes = false, false, 0, nil, nil
 	m.boot++
+	m.clockPause = clockPause{}
 	m.heart.off()
 	for _, s := range m.services {
 		s.off()

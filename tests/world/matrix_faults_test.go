@@ -27,7 +27,9 @@ const allCables = noClients | noReplication | noManagement
 var matrixFaults = []fault{
 	{name: "power", own: switchedOff, strike: lasting("power off")},
 	{name: "power-and-bmc", own: dead | noBMC, strike: lasting("unplug")},
-	{name: "pause", own: frozen, strike: lasting("pause")},
+	{name: "hang", own: hung, strike: lasting("pause")},
+	{name: "pause", own: frozen, strike: lasting("pause vm")},
+	{name: "suspend", own: frozen, strike: lasting("suspend vm")},
 	{name: "all-cables", own: allCables, peer: noReplication, strike: lasting("isolate")},
 	{name: "data-cables", own: noClients | noReplication, peer: noReplication, strike: lasting("cut data")},
 	{name: "client-cable", own: noClients, strike: lasting("cut eth")},
@@ -53,6 +55,7 @@ var matrixFaults = []fault{
 	{name: "service-hangs", activeOnly: true, own: crashed, class: hungService, strike: lasting("hang service")},
 	{name: "replication-cable", activeOnly: true, own: noReplication, peer: noReplication, class: ofLink, strike: lasting("cut replication")},
 	{name: "witness", activeOnly: true, needs: witness, own: noWitness, peer: noWitness, class: ofLink, strike: lasting("reboot witness")},
+	{name: "witness-pause", activeOnly: true, needs: witness, own: noWitness, peer: noWitness, class: ofLink, strike: lasting("pause witness")},
 	{name: "partition", activeOnly: true, own: partitioned, peer: partitioned, class: ofLink, strike: lasting("partition")},
 	{name: "slow-bmc", activeOnly: true, needs: bmc, own: partitioned | slowBMC | unmeasured, peer: partitioned | slowBMC, class: ofLink, strike: lasting("slow bmcs", "partition")},
 	{name: "measured-slow-bmc", activeOnly: true, needs: bmc, own: partitioned | slowBMC, peer: partitioned | slowBMC, class: ofLink,

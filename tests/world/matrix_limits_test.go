@@ -11,7 +11,8 @@ const (
 	dead        damage = 1 << iota // Nothing can power it on.
 	switchedOff                    // Its BMC can power it on.
 	rebooted
-	frozen
+	frozen      // It does nothing until the fault ends, and then resumes.
+	hung        // Its kernel hangs. Without a watchdog, it is frozen.
 	unfed       // heartbeatd hangs, so a watchdog resets the node.
 	daemonFault // systemd restarts a daemon.
 	noDisk
@@ -56,8 +57,10 @@ func (c cell) situation() (before, after situation) {
 	after = before
 	after[c.role] |= c.fault.own
 	after[1-c.role] |= c.fault.peer
-	if after[c.role].has(frozen|unfed) && settingsOfInit()[c.setup].watchdog {
-		after[c.role] = after[c.role]&^frozen | rebooted
+	if after[c.role].has(hung|unfed) && settingsOfInit()[c.setup].watchdog {
+		after[c.role] |= rebooted
+	} else if after[c.role].has(hung) {
+		after[c.role] |= frozen
 	}
 	return before, after
 }
@@ -149,6 +152,9 @@ func (c cell) limit(w *World) time.Duration {
 		}
 		if w.except("noCurrentCopy", later == lacksData) || w.except("noNodeCanServe", later == cannotServe) ||
 			w.except("startsAreForbidden", later == mustNotStart) || w.except("silenceProvesNothing", later == lacksProof) {
+			return 0
+		}
+		if w.except("onlyCopyIsPaused", s.either(frozen) && c.has(witness) && !before.either(noWitness|noManagement)) {
 			return 0
 		}
 		if w.except("hangLooksLikeIsolation", s.either(frozen)) {

@@ -65,6 +65,7 @@ func DrawArbitrated(seed uint64) Config {
 		"cut replication", "cut replication", "cut data", "cut everything", "cut everything", "cut heartbeat", "cut management", "cut bmc", "cut witness", "isolate", "cut switch",
 		"fail disk", "hang disk", "fail controller", "hang controller", "hang state disk", "rack", "reboot witness", "slow bmcs",
 		"oom", "crash daemons", "fail service", "hang service", "cut eth", "partition", "maintenance", "maintenance",
+		"pause vm", "pause vm", "suspend vm", "suspend vm", "pause witness",
 	}
 	at := settleTime
 	for range 2 + r.Intn(4) {

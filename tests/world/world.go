@@ -26,16 +26,17 @@ type World struct {
 	stats  Stats
 	missed *Violation
 
-	net          *sim.Net // of heartbeat
-	media        []string
-	base         cluster.Config
-	keys         *message.Keys
-	cables       cables
-	vote         quorum.Baton // of the witness
-	witnessBoots int
-	machines     [2]*machine
-	pairs        []*simworld.Pair // by group
-	clients      []*client        // by group
+	net            *sim.Net // of heartbeat
+	media          []string
+	base           cluster.Config
+	keys           *message.Keys
+	cables         cables
+	vote           quorum.Baton // of the witness
+	witnessBoots   int
+	witnessResumes time.Duration // Requests wait until then for a witness that is paused.
+	machines       [2]*machine
+	pairs          []*simworld.Pair // by group
+	clients        []*client        // by group
 
 	healthy  [2]bool                  // X3 forbids a reset of these machines.
 	unaided  bool                     // After the repair, the operator overrides nothing.

@@ -1,0 +1,82 @@
+package world
+
+import (
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/quorum"
+)
+
+// This file pauses a machine as a hypervisor does: its clock, its timers and its watchdog stop too.
+
+// clockPause is the state of one boot.
+type clockPause struct {
+	until     time.Duration // The last pause ends at this time.
+	total     time.Duration // The clock has missed this much.
+	overtaken bool          // The peer has started a group that is still active here.
+	packets   packets
+}
+
+// packets says what happens to the heartbeats for a paused machine.
+type packets int
+
+const (
+	packetsQueued packets = iota
+	packetsLost
+)
+
+func (m *machine) losesPackets() bool {
+	return m.clockPause.packets == packetsLost && m.clockPause.until > m.w.Now()
+}
+
+func (m *machine) pauseWithClock(d time.Duration, packets packets) {
+	if !m.power || m.asleep() {
+		return
+	}
+	m.pause(d)
+	m.clock = m.clock.Paused(d)
+	m.clockPause.until, m.clockPause.packets = m.paused, packets
+	m.clockPause.total += d
+	for _, p := range m.w.pairs {
+		p.SetClock(m.i, m.clock)
+	}
+}
+
+// afterOwnTime runs f when the machine's clock has counted d.
+func (m *machine) afterOwnTime(d time.Duration, f func()) {
+	before := m.clockPause.total
+	m.w.After(d, func() {
+		if missed := m.clockPause.total - before; missed > 0 {
+			m.afterOwnTime(missed, f)
+		} else {
+			f()
+		}
+	})
+}
+
+// excusedByPause applies the exception clockWasPaused to a group that is active twice, and checks that the overlap ends.
+func (w *World) excusedByPause(winner, loser *service) bool {
+	if w.vote.Holder == loser.m.name { // The script of the paused machine has begun only after its pause.
+		winner, loser = loser, winner
+	}
+	m, limit := loser.m, quorum.Waits(w.base.Deadtime+w.base.Quorum.Time)
+	left := m.clockPause.until + limit - w.Now()
+	if !w.except("clockWasPaused", w.c.Witness && m.clockPause.total > 0 && left > 0) {
+		return false
+	}
+	m.clockPause.overtaken = true
+	m.after(left, func() {
+		if winner.active && loser.active {
+			w.fail("H1", "group %d is still active on both nodes %s after the pause of %s", loser.g, limit, m)
+		}
+		m.clockPause.overtaken = false
+	})
+	return true
+}
+
+// checkGivingWay is Q5.
+func (w *World) checkGivingWay(m *machine, logged string) {
+	if p := m.peer(); p.clockPause.overtaken && strings.HasPrefix(logged, "both ") && strings.Contains(logged, ": "+m.name+" stops") {
+		w.fail("Q5", "%s gives way to %s, which was paused during the failover", m, p)
+	}
+}

@@ -1,0 +1,50 @@
+package world
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// TestResumedMachine resumes the active node at various times after its peer has begun to take over.
+func TestResumedMachine(t *testing.T) {
+	for _, setup := range []string{"W", "B"} {
+		for _, faults := range [][]string{{"pause vm"}, {"suspend vm"}, {"isolate", "pause vm"}} {
+			for seed, later := range []time.Duration{second / 10, second / 2, 2 * second, 15 * second} {
+				t.Run(fmt.Sprint(setup, faults, later), func(t *testing.T) {
+					config := Arbitrated(setup, uint64(seed))
+					config.Direct, config.Timed = true, true
+					w := newWorld(config, nil)
+					length := (w.base.Deadtime+w.base.Quorum.Time)*111/100 + later
+					if _, err := w.play(func() { resumeAfterFailover(t, w, faults, length) }); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+		}
+	}
+}
+
+func resumeAfterFailover(t *testing.T, w *World, faults []string, length time.Duration) {
+	w.unaided = true
+	w.firstStart()
+	w.awaitOK()
+	nodes := w.byRole(w.machines)
+	loser, winner := nodes[active].services[0], nodes[standby].services[0]
+	lasting(faults...)(w, loser.m, length)
+	w.wait(length - time.Millisecond)
+	if !winner.active || !loser.vip {
+		t.Fatalf("the group is not active on both nodes at the end of the pause: %s", w.status())
+	}
+	w.wait(second)
+	if loser.vip {
+		t.Errorf("the resumed node still has the virtual IP: %s", w.status())
+	}
+	for range 300 {
+		w.wait(second / 10)
+		if !winner.active {
+			t.Fatalf("the winner has stopped the group: %s", w.status())
+		}
+	}
+	w.awaitOK()
+}
