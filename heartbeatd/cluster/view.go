@@ -31,7 +31,8 @@ type View struct {
 	Drills  []DrillView  `json:"drills,omitempty"`  // set by the daemon
 	Backups []BackupView `json:"backups,omitempty"` // set by the daemon
 
-	FenceDrills []FenceDrill `json:"fence_drills,omitempty"` // set by the daemon
+	FenceDrills    []FenceDrill    `json:"fence_drills,omitempty"`    // set by the daemon
+	WatchdogDrills []WatchdogDrill `json:"watchdog_drills,omitempty"` // set by the daemon
 
 	Quorum *QuorumView `json:"quorum,omitempty"` // with no_quorum freeze or stop
 

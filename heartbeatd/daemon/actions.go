@@ -37,6 +37,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.noteTimeLeft(a.Within)
 			continue
 		case cluster.Suspect:
+			d.watchdog.EndDrill()
 			d.suspect(a)
 			continue
 		case cluster.Log:
@@ -228,6 +229,7 @@ func (d *Daemon) snapshot() cluster.View {
 	v.Disks = d.mirrors.Disks()
 	d.history.See(&v)
 	d.viewDrills(&v)
+	d.viewWatchdogDrills(&v)
 	d.viewBackups(&v)
 	d.viewProofs(&v)
 	d.viewAnnouncements(&v)

@@ -41,14 +41,14 @@ func (d *Daemon) superviseSelf() {
 		a.systemd.Unwatch()
 	}
 	// A watchdog device handles a hang by itself. After a pause of the machine, a kill would only delay its reset.
-	if a.allowed && d.watchdog == nil && time.Since(a.fedAt) >= judgeEvery {
+	if a.allowed && !d.watchdog.Armed() && time.Since(a.fedAt) >= judgeEvery {
 		a.fedAt = time.Now()
 		a.systemd.Watch(max(minHangTimeout, 2*d.conf.HA.Deadtime))
 	}
 }
 
 // restartIsSafe reports whether a new daemon may replace this one. It may not while the peer relies on the reset of this
-// node, because opening the watchdog device restarts its timer. And a Heartbeat 3.0.6 peer takes a node that is back
+// node, because the end of a process restarts the timer of its watchdog. And a Heartbeat 3.0.6 peer takes a node that is back
 // within deadtime for one that runs nothing.
 func (d *Daemon) restartIsSafe() bool {
 	v := d.view.Load()

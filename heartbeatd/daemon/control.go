@@ -48,6 +48,7 @@ type MediumStatus struct {
 //	takegroup, givegroup KEY MARK CALLER   as ResourceManager, see byhand.go
 //	fences            what hb_check --fence has noted of the STONITH devices is read
 //	fence-drill ACTION NODE   for hb drill --fence, see fence.go
+//	watchdog-drill ACTION     for hb drill --watchdog, see watchdogdrill.go
 //	off NODE [force]  as hb_takeover --off
 //	bucket            the record of an unsafe store is read, which hb_check has written
 //	cleanup [RESOURCE]   as hb_cleanup, see cleanup.go
@@ -78,6 +79,8 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		return nil, nil
 	case "fence-drill":
 		return d.fenceDrill(ctx, args)
+	case "watchdog-drill":
+		return d.watchdogDrill(ctx, args)
 	case "bucket":
 		return nil, d.rereadBucket(ctx)
 	case "backup":

@@ -115,7 +115,7 @@ type Daemon struct {
 	waker      *waker
 	media      []media.Medium
 	pings      map[string]media.Medium // by the ping node's name
-	watchdog   *watchdog.Device
+	watchdog   *watchdog.Feeder
 	unguarded  string // the problem of the watchdog that was reported last
 	service    notify.Manager
 	restarts   autoRestart
@@ -144,10 +144,11 @@ type Daemon struct {
 	wantDopd   bool
 	dopd       *dopd.Server
 
-	announcements []*announcement
-	drills        drills
-	backups       backups
-	proofs        proofs
+	announcements  []*announcement
+	drills         drills
+	watchdogDrills []cluster.WatchdogDrill
+	backups        backups
+	proofs         proofs
 
 	runningSaved <-chan struct{} // see persistRunning; nil before the first write
 

@@ -26,7 +26,6 @@ import (
 // startQuorum reads the word of this node, and what the run before this one knew. The lines no_quorum and witness that held
 // last go on until the core takes those of haext.cf.
 func (d *Daemon) startQuorum(core *cluster.Config) error {
-	d.quorum = d.linesBefore()
 	if was := quorumRules(&d.quorum); !was.SameLines(core.Quorum) {
 		next := core.Quorum
 		core.Quorum, core.NextQuorum = was, &next
@@ -80,6 +79,7 @@ func (d *Daemon) quorumTaken() {
 		d.log.Errorf("no_quorum: %v", err)
 	}
 	d.recallUnwritten()
+	d.logWatchdogWait()
 }
 
 // useQuorum keeps the lines that hold, for the next run, and has what they need. Without no_quorum the word of this node is

@@ -30,11 +30,13 @@ func (d *Daemon) run(a cluster.Run) {
 	env := append(modeEnv(d.conf, d.ownStatus()), ctl.JobEnv+"="+d.jobMark(a.Job))
 	checks, listed := d.droppedChecks(a.Groups), d.runningSaved
 	prepare := d.planPreparation(a, stopped)
+	awaitFeed := d.watchdog.EndDrill()
 	d.spawn(func() {
 		defer d.watchJob(a.Job)()
 		if listed != nil {
 			<-listed
 		}
+		awaitFeed()
 		d.abortDrill()
 		awaitChecks(checks)
 		prepare()

@@ -24,7 +24,6 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
 	"example.org/classicha.git/heartbeatd/daemon/rt"
 	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/daemon/watchdog"
 	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
@@ -204,14 +203,8 @@ func (d *Daemon) start(sched rt.Status) error {
 	if ha.UseApphbd {
 		d.log.Warnf("use_apphbd is accepted but has no effect")
 	}
-	if ha.Watchdog != "" {
-		d.watchdog = watchdog.Open(ha.Watchdog, ha.Deadtime, d.log)
-		d.onExit(exitWatchdog, "watchdog", func() {
-			if !d.restartsInPlace() { // After a restart in place, the next incarnation feeds the watchdog.
-				d.watchdog.Leave()
-			}
-		})
-	}
+	d.quorum = d.linesBefore()
+	d.startWatchdog()
 	d.priorities(sched)
 	if err := d.startScripts(); err != nil {
 		return err
@@ -227,7 +220,8 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err := d.tolerate(d.startQuorum(&core)); err != nil {
 		return err
 	}
-	core.FixedWatchdog = d.measureWatchdog()
+	core.FixedWatchdog = d.watchdog.Fixed()
+	d.logWatchdogWait()
 	d.abortDrill()
 	saved := d.saved(core)
 	if d.ledger = *scripts.NewLedger(reload.Lines(d.conf), saved, d.scripts.Leftovers); len(saved.Groups) > 0 {

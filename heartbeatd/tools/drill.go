@@ -42,7 +42,7 @@ var drillUsageText = `usage: hb_drill [--url=URL | --tcp=[HOST:]PORT] [--wait=TI
 Tests a switchover. Run it on the standby: this node takes a group over from the peer and reports the outage.
 Without -y, hb_drill only checks that the cluster is ready. GROUP is a group's name, or a resource or virtual IP that only it has.
 With --standby, nothing moves: this node starts and checks an isolated copy of the group on a snapshot of its data.
-To test the fence devices, see "hb help drill".
+To test the fence devices or the watchdog, see "hb help drill".
 
 ` + drillOptions.Help(24) + `
 Exit code: 0 passed; 1 not attempted, for the reasons printed; 2 usage error; 3 the service did not answer in time,

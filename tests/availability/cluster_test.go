@@ -164,7 +164,7 @@ func (c *cluster) installAtOnce(s setup) {
 
 const (
 	olderRelease = "59d8a0e86bc4598b91b7c5b17a3ee92a22fa1aeb" // the last build of 0.1.0
-	mixedRelease = "7f2e1ecb036b7a0bb9d80373597f0a2b811c7c0b" // 0.3.0
+	mixedRelease = "6c80787837665a14428c7722b72e7cede926bcfc" // 0.4.0
 )
 
 // firstRelease returns the commit whose packages create the cluster, or "" for the packages under test.

@@ -28,6 +28,13 @@ func (k *checker) watchdogTimeout() {
 		b, _ := k.env.ReadFile(dir + "/" + name)
 		return strings.TrimSpace(string(b))
 	}
+	// ipmi_watchdog has no entry in that class. It accepts any timeout.
+	if action, err := k.env.ReadFile("/sys/module/ipmi_watchdog/parameters/action"); err == nil && device == "/dev/watchdog" && read("dev") == "" {
+		if strings.TrimSpace(string(action)) == "none" {
+			k.add(config.Fail, q.Pos, "no_quorum stop: ipmi_watchdog has action=none, so it never resets this node", "load the module with action=reset")
+		}
+		return
+	}
 	timeout, err := strconv.ParseUint(read("timeout"), 10, 32)
 	if err != nil || timeout == 0 {
 		k.warn(q.Pos, fmt.Sprintf("no_quorum stop: the timeout of the watchdog %s is unknown: %s does not report it", device, dir),

@@ -16,6 +16,8 @@ func TestNoQuorumStopWantsAFastWatchdog(t *testing.T) {
 		want  string
 	}{
 		{nil, "is unknown"},
+		{map[string]string{"/sys/module/ipmi_watchdog/parameters/action": "reset"}, ""},
+		{map[string]string{"/sys/module/ipmi_watchdog/parameters/action": "none"}, "never resets"},
 		{map[string]string{"timeout": "120", "state": "active", "identity": "iamt_wdt"}, "(iamt_wdt) needs 120 s"},
 		{map[string]string{"timeout": "300", "min_timeout": "120", "state": "inactive"}, "needs 120 s"},
 		{map[string]string{"timeout": "60", "min_timeout": "1", "state": "inactive"}, ""},

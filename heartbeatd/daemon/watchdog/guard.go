@@ -30,8 +30,15 @@ func (d *Device) Fixed() time.Duration {
 	if d == nil {
 		return 0
 	}
-	return time.Duration(d.least) * time.Second
+	return d.resetAfter(d.least)
 }
+
+// resetAfter returns the time from a feed to the reset, for a timeout in seconds.
+func (d *Device) resetAfter(seconds int) time.Duration {
+	return time.Duration(seconds*d.expiries) * time.Second
+}
+
+const writesFail = "writes to the watchdog fail or hang"
 
 // Unguarded says why a machine that hangs would not surely be reset within limit, or returns "". A device that was
 // disarmed for a stop of the daemon has no problem.
@@ -40,7 +47,7 @@ func (d *Device) Unguarded(limit time.Duration) string {
 	case d == nil:
 		return "no watchdog is open"
 	case d.failed:
-		return "the watchdog was closed after a failed write"
+		return writesFail
 	case d.granted == 0 && d.refused:
 		return "the watchdog refused its timeout and reports none"
 	case d.granted == 0:

@@ -14,7 +14,12 @@ import (
 func fakeDriver(t *testing.T, ioctl func(request uint, seconds int) (int, error)) {
 	saved := timeoutIoctl
 	t.Cleanup(func() { timeoutIoctl = saved })
-	timeoutIoctl = func(_ int, request uint, seconds int) (int, error) { return ioctl(request, seconds) }
+	timeoutIoctl = func(_ int, request uint, seconds int) (int, error) {
+		if request == unix.WDIOC_SETPRETIMEOUT {
+			return 0, unix.EOPNOTSUPP
+		}
+		return ioctl(request, seconds)
+	}
 }
 
 // fixedAt is a driver that refuses every timeout.
@@ -58,11 +63,11 @@ func TestTheDriversOwnTimeoutCounts(t *testing.T) {
 	}
 }
 
-func TestAClosedDeviceGuardsNothing(t *testing.T) {
+func TestAFailedWriteIsReported(t *testing.T) {
 	fakeDriver(t, between(1, 60))
 	d := Open("/dev/full", 3*time.Second, new(lines))
 	d.Pet()
-	if got := d.Unguarded(time.Minute); !strings.Contains(got, "closed after a failed write") {
+	if got := d.Unguarded(time.Minute); got != writesFail {
 		t.Errorf("got %q", got)
 	}
 }

@@ -14,9 +14,7 @@ package watchdog
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
-	"strings"
 	"time"
 	"unsafe"
 
@@ -32,11 +30,14 @@ type Logger interface {
 }
 
 // Device is an open watchdog. A nil Device (none configured, or it could not be
-// opened) does nothing. It belongs to one goroutine; no method blocks.
+// opened) does nothing. It belongs to one goroutine, which a driver may block; see Feeder.
 type Device struct {
 	path string
 	fd   int
 	log  Logger
+
+	identity string // This is the name of the driver, or empty.
+	expiries int    // The machine resets after this many timeouts.
 
 	// Timeouts in seconds. A driver may round or refuse a request, and 0 means that it does not report its timeout.
 	usual, granted int // what is requested in normal operation, and what the driver made of that
@@ -48,7 +49,8 @@ type Device struct {
 	deadline time.Time // of the last PetWithin
 
 	refused bool // the driver did not accept the usual timeout
-	failed  bool // it was closed after a failed write
+	failed  bool // the last write has failed
+	unset   bool // the last request for a timeout has failed
 
 	noWayOut bool // it cannot be disarmed
 	leaving  bool // it would have been, if it could
@@ -57,7 +59,7 @@ type Device struct {
 // sysfs is /sys; tests have one of their own.
 var sysfs = "/sys"
 
-// timeoutIoctl sends WDIOC_SETTIMEOUT or WDIOC_GETTIMEOUT and returns the timeout that the driver reports. Tests replace it.
+// timeoutIoctl sends a request about a timeout, and returns the timeout that the driver reports. Tests replace it.
 var timeoutIoctl = func(fd int, request uint, seconds int) (int, error) {
 	v := int32(seconds)
 	if _, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), uintptr(request), uintptr(unsafe.Pointer(&v))); errno != 0 {
@@ -72,6 +74,7 @@ func (d *Device) setTimeout(seconds int) (err error) {
 	if d.seconds, err = timeoutIoctl(d.fd, unix.WDIOC_SETTIMEOUT, seconds); err != nil {
 		d.seconds, _ = timeoutIoctl(d.fd, unix.WDIOC_GETTIMEOUT, 0)
 	}
+	d.unset = err != nil
 	if seconds == d.usual {
 		d.granted, d.refused = d.seconds, err != nil || d.usual != d.wanted
 	}
@@ -93,8 +96,15 @@ func Timeout(deadtime time.Duration) int {
 // Open opens and arms the device; nil if that fails, which is logged. From here
 // on the machine resets when Pet is not called for the timeout.
 func Open(path string, deadtime time.Duration, log Logger) *Device {
+	d := open(path, log)
+	d.configure(deadtime)
+	return d
+}
+
+// open makes no call that waits for the hardware.
+func open(path string, log Logger) *Device {
 	// Non-blocking, in case the path is no watchdog at all.
-	fd, err := unix.Open(path, unix.O_WRONLY|unix.O_CLOEXEC|unix.O_NONBLOCK|unix.O_NOCTTY, 0)
+	fd, err := openDevice(path, unix.O_WRONLY|unix.O_CLOEXEC|unix.O_NONBLOCK|unix.O_NOCTTY, 0)
 	if err != nil {
 		log.Log(hlog.Error, fmt.Sprintf("Cannot open watchdog device: %s", path))
 		if err == unix.EBUSY {
@@ -102,9 +112,19 @@ func Open(path string, deadtime time.Duration, log Logger) *Device {
 		}
 		return nil
 	}
-	d := &Device{path: path, fd: fd, log: log}
+	d := &Device{path: path, fd: fd, log: log, identity: identify(fd), expiries: 1}
+	d.noWayOut = noWayOut(path) || d.identity == ipmi && readSysfs("module/ipmi_watchdog/parameters/nowayout") == "Y"
 	log.Log(hlog.Info, fmt.Sprintf("Using watchdog device: %s", path))
-	sec := Timeout(deadtime)
+	return d
+}
+
+func (d *Device) configure(deadtime time.Duration) {
+	if d == nil {
+		return
+	}
+	// hpwdt panics the kernel 9 s before its timeout by default. Drivers without a pretimeout refuse this.
+	_, _ = timeoutIoctl(d.fd, unix.WDIOC_SETPRETIMEOUT, 0)
+	path, log, sec := d.path, d.log, Timeout(deadtime)
 	d.usual, d.wanted = sec, sec
 	if err := d.setTimeout(sec); err != nil {
 		log.Log(hlog.Error, fmt.Sprintf("WDIOC_SETTIMEOUT: Failed to set watchdog timer to %d seconds.", sec))
@@ -117,10 +137,9 @@ func Open(path string, deadtime time.Duration, log Logger) *Device {
 		}
 		log.Log(hlog.Warn, fmt.Sprintf("The driver of %s uses a timeout of %d seconds instead", path, d.granted))
 	}
-	if d.noWayOut = noWayOut(path); d.noWayOut {
+	if d.noWayOut {
 		log.Log(hlog.Warn, fmt.Sprintf("The driver of %s has nowayout: the watchdog cannot be disarmed, so it resets this machine some time after heartbeat stops", path))
 	}
-	return d
 }
 
 // noWayOut asks the kernel. One that does not tell (CONFIG_WATCHDOG_SYSFS) is taken for a driver that
@@ -129,21 +148,25 @@ func noWayOut(path string) bool {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		path = real
 	}
-	b, err := os.ReadFile(filepath.Join(sysfs, config.NoWayOutFile(path)))
-	return err == nil && strings.TrimSpace(string(b)) == "1"
+	return readSysfs(config.NoWayOutFile(path)) == "1"
 }
 
-// Pet says that we are alive. A device that refuses is closed without `V`: it
-// will reset the machine, as the original lets it.
+// Pet says that we are alive. The device stays open after a failed write, because a BMC may only have been busy.
 func (d *Device) Pet() {
 	if d == nil || d.fd < 0 {
 		return
 	}
 	if err := d.write(0); err != nil && err != unix.EAGAIN {
-		d.log.Log(hlog.Crit, fmt.Sprintf("Watchdog write failure: closing %s!", d.path))
-		d.close()
+		if !d.failed {
+			d.log.Log(hlog.Crit, fmt.Sprintf("Watchdog write failure: %s: %v; heartbeat keeps trying", d.path, err))
+		}
 		d.failed = true
+		return
 	}
+	if d.failed {
+		d.log.Log(hlog.Info, fmt.Sprintf("The watchdog %s accepts writes again", d.path))
+	}
+	d.failed = false
 	d.expires = time.Now().Add(time.Duration(d.seconds) * time.Second)
 }
 
@@ -155,7 +178,7 @@ func (d *Device) PetWithin(within time.Duration) {
 	}
 	seconds := d.usual
 	if within > 0 {
-		seconds = min(seconds, int(within/time.Second))
+		seconds = min(seconds, int(within/d.resetAfter(1)))
 	}
 	if seconds == 0 || within > 0 && within < d.Fixed() {
 		return // the last one runs out
@@ -169,14 +192,17 @@ func (d *Device) PetWithin(within time.Duration) {
 	if within > 0 && fixed && inflexible && time.Duration(d.seconds)*time.Second > within && !d.expires.After(deadline) {
 		return
 	}
-	if seconds != d.asked {
+	if seconds != d.asked || d.unset && d.seconds > 0 {
 		err := d.setTimeout(seconds) // Unguarded reports a refusal of the usual timeout.
 		if err != nil && within > 0 && fixed && time.Duration(d.seconds)*time.Second > within && !d.expires.After(deadline) {
 			return // The driver has reached its minimum.
 		}
 	}
-	for within > 0 && d.least > 0 && d.asked > d.least && time.Duration(d.seconds)*time.Second > within {
+	for within > 0 && d.least > 0 && d.asked > d.least && d.resetAfter(d.seconds) > within {
 		_ = d.setTimeout(d.asked - 1) // The driver has rounded up.
+	}
+	if within > 0 && d.least > 0 && d.resetAfter(d.seconds) > time.Until(deadline)+sameDeadline {
+		return // The request has failed, or has taken long.
 	}
 	d.Pet()
 }
@@ -232,7 +258,7 @@ func (d *Device) Armed() bool { return d != nil && d.fd >= 0 }
 
 func (d *Device) write(c byte) error {
 	for {
-		n, err := unix.Write(d.fd, []byte{c})
+		n, err := writeDevice(d.fd, []byte{c})
 		if err == unix.EINTR {
 			continue
 		}
@@ -246,5 +272,5 @@ func (d *Device) write(c byte) error {
 func (d *Device) close() error {
 	fd := d.fd
 	d.fd = -1
-	return unix.Close(fd)
+	return closeDevice(fd)
 }

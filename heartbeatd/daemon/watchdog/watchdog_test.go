@@ -127,8 +127,8 @@ func TestFailures(t *testing.T) {
 	log = nil
 	full.Pet()
 	full.Pet()
-	if full.Armed() || fmt.Sprint(log) != "[CRIT: Watchdog write failure: closing /dev/full!]" {
-		t.Errorf("device that refuses: armed %v, %q, want closed and one line", full.Armed(), log)
+	if !full.Armed() || fmt.Sprint(log) != "[CRIT: Watchdog write failure: /dev/full: no space left on device; heartbeat keeps trying]" {
+		t.Errorf("device that refuses: armed %v, %q, want open and one line", full.Armed(), log)
 	}
 
 	full = Open("/dev/full", time.Second, &log)

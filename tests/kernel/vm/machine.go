@@ -33,6 +33,7 @@ type Machine struct {
 	n     int
 	dir   string
 	disks []string // what QEMU is told of /dev/vda, /dev/vdb, ...
+	extra []string // These are further arguments for QEMU.
 
 	mu      sync.Mutex // guards what follows
 	cmd     *exec.Cmd  // nil while it is down
@@ -62,6 +63,22 @@ func (m *Machine) AddNBDDisk(socket string) {
 // and it reads and writes at most ops times a second, unless that is 0.
 func (m *Machine) AddScratchDisk(path string, ops int) {
 	m.disks = append(m.disks, fmt.Sprintf("file=%s,file.locking=off,cache=unsafe,throttling.iops-total=%d", path, ops))
+}
+
+// AddHardware adds arguments for QEMU before Boot.
+func (m *Machine) AddHardware(args ...string) { m.extra = append(m.extra, args...) }
+
+// AwaitDown reports whether the machine is reset or loses its power within the limit.
+func (m *Machine) AwaitDown(limit time.Duration) bool {
+	m.mu.Lock()
+	ended := m.ended
+	m.mu.Unlock()
+	select {
+	case <-ended:
+		return true
+	case <-time.After(limit):
+		return false
+	}
 }
 
 // Console is the file with what the kernel logged, of all boots.
@@ -165,6 +182,7 @@ func (m *Machine) power(ctl string) error {
 		"-append", fmt.Sprintf("console=ttyS0 quiet no_timer_check panic=-1 oops=panic mitigations=off classicha.name=kernel%d classicha.ip=%s%s", m.n, Addr(m.n), share),
 		"-device", "virtio-serial-pci", "-chardev", "socket,id=ctl,path="+ctl, "-device", "virtserialport,chardev=ctl,name="+talk.Port,
 		"-netdev", "tap,id=n0,ifname="+tap+",script=no,downscript=no", "-device", fmt.Sprintf("virtio-net-pci,netdev=n0,mac=52:54:00:88:00:%02x", m.n))
+	args = append(args, m.extra...)
 	for i, d := range m.disks {
 		args = append(args, "-drive", fmt.Sprintf("%s,if=none,id=d%d,format=raw,discard=unmap,detect-zeroes=off", d, i),
 			"-device", fmt.Sprintf("virtio-blk-pci,drive=d%d", i))

@@ -27,6 +27,12 @@ type Daemon interface {
 	ClearFailures(ctx context.Context, group string) error
 	// NoteFenceDrill stores whether a drill has proved that a node can be fenced.
 	NoteFenceDrill(ctx context.Context, node string, passed bool) error
+	// WatchdogState describes the daemon's watchdog, and the progress of its drill.
+	WatchdogState(ctx context.Context) (cluster.WatchdogDrill, error)
+	// StarveWatchdog begins that drill, and returns just after the last feed. The daemon ends it even if the caller is killed.
+	StarveWatchdog(ctx context.Context) (cluster.WatchdogDrill, error)
+	// NoteWatchdogDrill stores the result of a drill of either node.
+	NoteWatchdogDrill(ctx context.Context, result cluster.WatchdogDrill) error
 }
 
 // Switchover is a request to move groups.

@@ -46,6 +46,7 @@ type Node struct {
 	Alerts      []cluster.Alert   // A verb has sent these.
 	BMCs        []BMC
 	Drilled     string // The last fence drill has passed for this node.
+	Timer       WatchdogTimer
 	Upkeep
 	Readers
 

@@ -23,6 +23,7 @@ func (h *twin) View(ctx context.Context) (cluster.View, error) {
 	err := h.withDaemon(ctx, "View", func(*Daemon) error {
 		h.readNotes()
 		v = h.view(h.Node)
+		h.showWatchdogResets(&v)
 		h.showNotes(&v)
 		v.Health = new(health.Judge(v, health.History{}))
 		return nil

@@ -14,7 +14,7 @@ type Watchdog struct {
 func (w Watchdog) Obstacle(device string) (problem, remedy string) {
 	switch {
 	case w.Missing:
-		return device + " is missing", `load the driver of the host's watchdog, or run "modprobe softdog"; heartbeat.service loads softdog at each boot if the device is missing`
+		return device + " is missing", `load the driver of the host's watchdog, or run "modprobe softdog"; heartbeat.service loads softdog at each boot`
 	case w.Holder == "systemd":
 		return device + " is in use by systemd", `remove RuntimeWatchdogSec from /etc/systemd/system.conf and its drop-ins, and run "systemctl daemon-reexec"`
 	case w.Holder != "":

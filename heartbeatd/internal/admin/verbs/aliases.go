@@ -96,7 +96,10 @@ With -n, or without a terminal and without -y, it only checks.
 With --standby, nothing moves: the node starts and checks an isolated copy of the group on a snapshot of its data.
 
 With --fence, the verb cuts the power of the peer through its fence device, and waits until the status is OK again.
-Run it on the active node. Then run it with --active on the standby, which interrupts the services. See hb_drill(8).`,
+Run it on the active node. Then run it with --active on the standby, which interrupts the services.
+
+With --watchdog, the standby stops feeding its watchdog, which resets it, and the verb reports the delay.
+Run it on the active node. See hb_drill(8).`,
 	Options: getopt.Table{
 		{Name: "url", Value: "URL", Help: "measure the outage by fetching URL"},
 		{Name: "tcp", Value: "[HOST:]PORT", Help: "measure the outage by connecting to PORT"},
@@ -106,9 +109,10 @@ Run it on the active node. Then run it with --active on the standby, which inter
 		{Name: "forget", Help: "with --standby: only delete the last result"},
 		{Name: "fence", Help: "fence the peer for real"},
 		{Name: "active", Help: "with --fence: fence a peer that runs groups"},
+		{Name: "watchdog", Help: "let the watchdog of the standby reset it"},
 		socketOption,
 	},
-	Run: runFenceDrill, RunWith: []string{"fence", "active"},
+	Run: runPeerDrill, RunWith: []string{"fence", "active", "watchdog"},
 	Confirmed: "--yes",
 	Plan: func(p Program, v verb, c *call) (string, error) {
 		switch {

@@ -16,32 +16,24 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/outage"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/heartbeatd/internal/systemid"
 )
 
-// exitDrillFailed is the exit code of hb_drill for a drill that was attempted.
-const exitDrillFailed exitCode = 3
-
 var errDrillInterrupted = errors.New(`interrupted; heartbeat completes a fence operation that has begun, and "hb status" shows the present state`)
 
-// fenceDrill is one run of hb drill --fence. It always fences the peer, because it must survive to see the result.
-// It keeps no progress: the cluster recovers without it, and a repetition is a new drill.
+// fenceDrill is one run of hb drill --fence.
 type fenceDrill struct {
-	*call
-	peer    string
-	groups  []cluster.GroupView // These run on the peer.
+	peerDrill
 	devices []fencer.DrillDevice
 	ask     func(context.Context) error // It is nil without --url and --tcp.
 	wait    time.Duration
 
-	boot     string // This is the peer's boot ID. It is set when the peer is about to be fenced.
 	outage   string
 	unserved error // The groups did not fail over.
 }
 
 func runFenceDrill(ctx context.Context, c *call) error {
-	d := &fenceDrill{call: c}
+	d := &fenceDrill{peerDrill: peerDrill{call: c}}
 	if err := d.checkOptions(); err != nil {
 		return err
 	}
@@ -57,10 +49,8 @@ func runFenceDrill(ctx context.Context, c *call) error {
 	switch {
 	case ctx.Err() != nil:
 		return errDrillInterrupted
-	case err != nil && d.boot == "":
-		return fmt.Errorf("%w\nNothing was switched", err)
 	case err != nil:
-		return fmt.Errorf("the drill has failed: %w%w", err, exitDrillFailed)
+		return d.failure(err)
 	case d.has("active"):
 		d.Printf("Passed: %s can fence %s. The outage was %s.", d.Local, d.peer, d.outage)
 	default:
@@ -87,11 +77,7 @@ func (d *fenceDrill) checkOptions() error {
 }
 
 func (d *fenceDrill) prepare(ctx context.Context) (err error) {
-	if len(d.Nodes) != 2 {
-		return errors.New("the drill needs a cluster of two nodes")
-	}
-	d.peer = d.Nodes[1-slices.Index(d.Nodes, d.Local)]
-	if d.groups, err = d.ready(ctx); err != nil {
+	if err := d.findPeer(ctx); err != nil {
 		return err
 	}
 	switch {
@@ -110,46 +96,6 @@ func (d *fenceDrill) prepare(ctx context.Context) (err error) {
 		return fmt.Errorf("%s has no fence device that can cut the power of %s", d.Local, d.peer)
 	}
 	return d.compareIDs(ctx)
-}
-
-// ready fails unless the cluster can lose the peer. It returns the groups that run there.
-func (d *fenceDrill) ready(ctx context.Context) ([]cluster.GroupView, error) {
-	if err := d.Unreachable(d.peer); err != nil {
-		return nil, err
-	}
-	if err := d.AwaitOK(ctx, 5*time.Second); err != nil {
-		return nil, err
-	}
-	v, err := d.View(ctx, d.Local)
-	if text := outOfSync(v); text != "" {
-		return nil, errors.New(text)
-	}
-	for _, g := range v.Groups { // AwaitOK accepts advisory problems.
-		for _, p := range g.Proofs {
-			if p.Name == proof.Failover && !proof.Holds(p) {
-				return nil, fmt.Errorf("group %s runs, but %s", g.Label(), p.Text)
-			}
-		}
-	}
-	return slices.DeleteFunc(v.Groups, func(g cluster.GroupView) bool { return g.Owner != d.peer || g.Disabled }), err
-}
-
-// outOfSync also covers the mirrors that belong to no group.
-func outOfSync(v cluster.View) string {
-	for _, disk := range v.Disks {
-		if disk.Disk != "UpToDate" || disk.PeerDisk != "UpToDate" {
-			return "the mirror " + disk.Resource + " is not in sync"
-		}
-	}
-	return ""
-}
-
-func labelsOf(groups []cluster.GroupView) string {
-	var labels []string
-	for _, g := range groups {
-		labels = append(labels, g.Label())
-	}
-	return strings.Join(labels, ", ")
 }
 
 func (d *fenceDrill) chooseProbe(ctx context.Context) (err error) {
@@ -226,22 +172,15 @@ func (d *fenceDrill) steps() []run.Step {
 	}
 	return []run.Step{
 		{Text: fence, Run: d.fence},
-		{Text: boot, Run: d.awaitBoot},
+		{Text: boot, Run: func(ctx context.Context) error { return d.awaitBoot(ctx, "the fence device has not cut its power") }},
 		{Text: "Wait until the mirrors are in sync and the status is OK, and record the result.", Run: d.finish},
 	}
 }
 
 func (d *fenceDrill) fence(ctx context.Context) error {
-	groups, err := d.ready(ctx) // The operator may have taken long to answer.
+	boot, err := d.checkAgain(ctx)
 	if err != nil {
 		return err
-	}
-	if labelsOf(groups) != labelsOf(d.groups) {
-		return errors.New("a group has moved since the plan was shown")
-	}
-	boot, err := d.On(d.peer).BootID(ctx)
-	if err != nil || boot == "" {
-		return cmp.Or(err, errors.New(d.peer+" has no boot ID"))
 	}
 	if err := d.record(ctx, false); err != nil { // After a failure, the peer may be unreachable.
 		return err
@@ -284,24 +223,8 @@ func (d *fenceDrill) failingOver(v cluster.View) (waiting string, err error) {
 	return waiting, nil
 }
 
-func (d *fenceDrill) awaitBoot(ctx context.Context) error {
-	return d.Await(ctx, bootTime, func() (string, error) {
-		boot, err := d.On(d.peer).BootID(ctx)
-		switch {
-		case err != nil:
-			return d.peer + " does not answer yet", nil
-		case boot == d.boot:
-			return "", fmt.Errorf("%s has the same boot ID as before, so the fence device has not cut its power", d.peer)
-		}
-		return "", nil
-	})
-}
-
 func (d *fenceDrill) finish(ctx context.Context) error {
-	if err := d.AwaitOK(ctx, recoveryTime); err != nil {
-		return err
-	}
-	if err := d.AwaitView(ctx, d.Local, bootTime, func(v cluster.View) (string, error) { return outOfSync(v), nil }); err != nil {
+	if err := d.awaitRecovery(ctx); err != nil {
 		return err
 	}
 	return d.record(ctx, d.unserved == nil)

@@ -149,7 +149,11 @@ func (c *call) addWitness(ctx context.Context, value string) error {
 		steps = append(steps, c.applyStep("Apply the new files.", current, stages[design.Protect])...)
 	}
 	steps = append(steps, c.awaitOnAll("Wait until both nodes use the witness.", func(v cluster.View) string { return lacksWitness(v, q.Witness) }))
-	return c.Do(ctx, append(steps, c.applyStep("Apply the timings that the witness makes safe.", stages[design.Protect], final)...))
+	err = c.Do(ctx, append(steps, c.applyStep("Apply the timings that the witness makes safe.", stages[design.Protect], final)...))
+	if err == nil && q.Policy == quorum.Stop {
+		c.Printf("A failover now relies on the watchdogs. To test the standby's, run on the active node: hb drill --watchdog")
+	}
+	return err
 }
 
 func (c *call) checkNodesForWitness(ctx context.Context, conf *config.Config) error {

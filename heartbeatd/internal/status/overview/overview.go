@@ -29,7 +29,8 @@ type Status struct {
 	Pings    []Part    `json:"ping_nodes,omitempty"`
 	Notes    []string  `json:"notes,omitempty"` // These are worth knowing, but are not problems.
 
-	FenceDrills []cluster.FenceDrill `json:"fence_drills,omitempty"`
+	FenceDrills    []cluster.FenceDrill    `json:"fence_drills,omitempty"`
+	WatchdogDrills []cluster.WatchdogDrill `json:"watchdog_drills,omitempty"`
 }
 
 // Part is something with a state, such as a link or a disk.
@@ -49,7 +50,7 @@ func Of(v cluster.View) Status {
 	s := Status{Severity: verdict.Severity, Node: v.Node, Time: v.Now,
 		Groups: f.groups(), Problems: f.causes(), Nodes: f.nodes(), Mirrors: f.mirrors(), Backups: f.backups(), Witness: f.witness(), Pings: f.pings()}
 	s.Headline = s.headline()
-	s.FenceDrills = v.FenceDrills
+	s.FenceDrills, s.WatchdogDrills = v.FenceDrills, v.WatchdogDrills
 	if len(s.Nodes) == 1 {
 		s.Notes = append(s.Notes, "There is no standby yet. To add one, run: hb node add NODE")
 	} else if s.Severity == health.OK && len(s.Nodes) == 2 && len(s.Mirrors) > 0 && !v.Fencing && v.Quorum == nil {

@@ -126,6 +126,11 @@ The lost peer must stay off, because it could get the vote and start the service
 	{
 		Kind: "watchdog_unguarded", Severity: Warning, Traits: OwnWords, Runbook: "other-problems",
 		Next:   []Step{{Text: "To see how to set up the watchdog, run on {node}", Command: "hb check", On: "{node}"}},
-		Manual: "The watchdog would not reset a hung node in time.",
+		Manual: "The watchdog would not reset a hung node in time, or writes to it fail.",
+	},
+	{
+		Kind: "watchdog_drill_failed", Severity: Warning, Traits: OwnWords | Advisory, Runbook: "other-problems",
+		Next:   []Step{{Text: "Repair the watchdog of {node}, or name another one in ha.cf. Then run on its peer", Command: "hb drill --watchdog"}},
+		Manual: "In its last drill, the watchdog reset the node too late or not at all, and softdog does not back it.",
 	},
 }

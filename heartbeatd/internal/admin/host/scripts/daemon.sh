@@ -18,4 +18,6 @@ restart_group() {
 
 fence_drill() { heartbeatd hb --ask fence-drill "$1" "$2"; }
 
+watchdog_drill() { heartbeatd hb --ask watchdog-drill "$@"; }
+
 obstacles() { heartbeatd hb --ask obstacles; }

@@ -113,6 +113,9 @@ func (l *layout) status(s overview.Status) []screen.Line {
 		for _, d := range s.FenceDrills {
 			l.wrap(d.Text(s.Time), screen.Plain)
 		}
+		for _, d := range s.WatchdogDrills {
+			l.wrap(d.Text(), screen.Plain)
+		}
 	}
 	l.label = "Note"
 	for _, note := range s.Notes {

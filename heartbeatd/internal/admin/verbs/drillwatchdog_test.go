@@ -1,0 +1,78 @@
+package verbs
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+)
+
+func pairWithWatchdogs(t *testing.T) *hosttest.World {
+	w := hosttest.Pair(t)
+	for name, n := range w.Nodes {
+		n.Timer = hosttest.WatchdogTimer{Fires: 4 * time.Second, State: cluster.WatchdogDrill{Node: name, Device: "/dev/watchdog", TimeoutMS: 4000, TakeoverMS: 8800}}
+	}
+	return w
+}
+
+func TestWatchdogDrill(t *testing.T) {
+	type node = *hosttest.Node
+	fires := func(after time.Duration, backstop bool) func(a, b node) {
+		return func(_, b node) { b.Timer.Fires, b.Timer.State.Backstop = after*time.Second, backstop }
+	}
+	for _, c := range []struct {
+		on, options string
+		change      func(a, b node)
+		code        int
+		text        string
+		record      cluster.WatchdogResult // It is empty if the drill must not begin.
+	}{
+		{"a", "-y", nil, 0, "its timeout is 4 s, and the peer takes over after 8.8 s.\nTo test", "passed"},
+		{"a", "-y", fires(7, true), 0, "softdog is its backstop", "passed"},
+		{"a", "-y", fires(7, false), 3, "too late", "late"},
+		{"a", "-y", fires(10, true), 3, "too late", "late"},
+		{"a", "-y", fires(0, true), 3, "did not reset it in 14 s", "no_reset"},
+		{"a", "-y", func(_, b node) { b.Timer.Cancels = true }, 3, "has cancelled", "unfinished"},
+		{"a", "-n", nil, 0, "MAY NOT COME BACK", ""},
+		{"a", "", nil, 1, "no terminal", ""},
+		{"b", "-y", nil, 1, "a runs db", ""},
+		{"b", "--active -y", nil, 2, "can only be combined", ""},
+		{"a", "--fence -y", nil, 2, "can only be combined", ""},
+		{"a", "-y", func(a, _ node) { a.Mirrors["r0"].Diskless = true }, 1, "r0 is not in sync", ""},
+		{"a", "-y", func(_, b node) { b.StopDaemon() }, 1, "has not become OK", ""},
+		{"a", "-y", func(_, b node) { b.Timer.State.Device = "" }, 1, "no watchdog is open", ""},
+		{"a", "-y", func(_, b node) { b.Installed.Version = "0.4.0" }, 1, "b runs 0.4.0", ""},
+	} {
+		inBubble(t, pairWithWatchdogs, func(t *testing.T, w *hosttest.World) {
+			a, b := w.Nodes["a"], w.Nodes["b"]
+			if c.change != nil {
+				c.change(a, b)
+			}
+			out, err := hbWith(w, c.on, hosttest.Fault{}, "drill --watchdog "+c.options)
+			code := Program{Err: io.Discard}.exit("hb", err)
+			began := slices.ContainsFunc(w.Trace, func(request string) bool { return strings.HasSuffix(request, ".StarveWatchdog") })
+			if code != c.code || !strings.Contains(fmt.Sprint(out, err), c.text) || began != (c.record != "") || a.Timer.Records["b"] != c.record {
+				t.Errorf("%+v: exit code %d, records %v: %v\n%s", c, code, a.Timer.Records, err, out)
+			}
+			if c.record != "unfinished" && b.Timer.Records["b"] != c.record {
+				t.Errorf("%+v: b has the records %v", c, b.Timer.Records)
+			}
+		})
+	}
+}
+
+func TestInterruptedWatchdogDrill(t *testing.T) {
+	scenario{world: pairWithWatchdogs, node: "a", line: "drill --watchdog -y"}.disturb(t, hosttest.FaultKinds, func(t *testing.T, w *hosttest.World, finished bool) {
+		passed, boots := w.Nodes["a"].Timer.Records["b"] == cluster.WatchdogPassed, w.Nodes["b"].Boots
+		if boots > 1 || passed && boots == 0 || finished && !passed {
+			t.Errorf("passed is %v after %d boots", passed, boots)
+		}
+		runs("db", "a")(t, w)
+		wantNoInterruption(t, w)
+	})
+}
