@@ -37,7 +37,7 @@ func bootResetGuest(t *testing.T, hardware, modules string) resetGuest {
 	dir := onTrixie(t)
 	program, err := testkit.Build("heartbeatd")
 	check(err)
-	image, err := vm.BuildSharedOn(t.Context(), vm.Trixie, dir, t.Logf, strings.Fields(modules)...)
+	image, err := vm.BuildSharedOn(t.Context(), vm.TrixieForServers, dir, t.Logf, strings.Fields(modules)...)
 	check(err)
 	network, err := vm.NewNetwork()
 	check(err)
@@ -145,7 +145,8 @@ func TestWatchdogs(t *testing.T) {
 	t.Run("slowTCO", func(t *testing.T) {
 		g := bootResetGuest(t, "-global ICH9-LPC.noreboot=false", "lpc_ich iTCO_wdt softdog")
 		g.startWithWatchdog("iTCO_wdt")
-		g.sh("echo >>/etc/ha.d/ha.cf; heartbeat -r")
+		g.awaitLog("Local status now set to: 'active'", 1)
+		g.sh("hb --ask off node2 force; echo >>/etc/ha.d/ha.cf; heartbeat -r") // A reload waits for a pending failover.
 		g.awaitLog("Using watchdog device: /dev/watchdog1", 2)
 		g.sh("heartbeat -k")
 		g.wantRunning(takeover, "a reload and a stop")

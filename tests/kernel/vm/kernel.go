@@ -2,6 +2,7 @@ package vm
 
 import (
 	"archive/tar"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -144,6 +145,8 @@ func moduleName(file string) string {
 
 // download finds the package file in cache or fetches it with apt-get. Without a name it is the kernel.
 func download(ctx context.Context, cache, release, name string, logf func(string, ...any)) (string, error) {
+	release, meta, _ := strings.Cut(release, "/")
+	meta = cmp.Or(meta, MetaPackage)
 	options, err := aptOptions(ctx, cache, release)
 	if err != nil {
 		return "", err
@@ -152,9 +155,9 @@ func download(ctx context.Context, cache, release, name string, logf func(string
 		name = os.Getenv("INTEROP_KERNEL_PACKAGE")
 	}
 	if name == "" {
-		out, err := exec.CommandContext(ctx, "apt-cache", append(options, "depends", MetaPackage)...).Output()
+		out, err := exec.CommandContext(ctx, "apt-cache", append(options, "depends", meta)...).Output()
 		if err != nil {
-			return "", fmt.Errorf("apt-cache depends %s: %w", MetaPackage, err)
+			return "", fmt.Errorf("apt-cache depends %s: %w", meta, err)
 		}
 		for line := range strings.Lines(string(out)) {
 			if p, ok := strings.CutPrefix(strings.TrimSpace(line), "Depends: linux-image-"); ok {
@@ -163,7 +166,7 @@ func download(ctx context.Context, cache, release, name string, logf func(string
 			}
 		}
 		if name == "" {
-			return "", fmt.Errorf("no kernel package: %s is not known to apt (apt-get update?)", MetaPackage)
+			return "", fmt.Errorf("no kernel package: %s is not known to apt (apt-get update?)", meta)
 		}
 	}
 	if err := os.MkdirAll(cache, 0o755); err != nil {

@@ -13,6 +13,9 @@ import (
 // Trixie is Debian 13: its kernel has ublk.
 const Trixie = "trixie"
 
+// TrixieForServers also names a kernel package in place of MetaPackage, which lacks the drivers of physical hardware.
+const TrixieForServers = Trixie + "/linux-image-amd64"
+
 // listsFor is how long the list of packages of another release is good enough.
 const listsFor = 24 * time.Hour
 
