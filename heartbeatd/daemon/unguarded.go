@@ -74,13 +74,14 @@ func (d *Daemon) reportWatchdog() {
 
 // watchdogTrouble has no text if there is no problem.
 func (d *Daemon) watchdogTrouble() problem.Trouble {
+	stalled := d.watchdog.Stalled()
+	if d.quorum.Policy != quorum.Stop && !stalled {
+		return problem.Trouble{}
+	}
 	node, effect := d.conf.HA.Node, "if that node hangs, its services may run twice"
-	if d.watchdog.Stalled() {
+	if stalled {
 		return problem.Trouble{Kind: "watchdog_unguarded", Subject: node, Text: "writes to the watchdog fail or hang on " + node + ": it may reset that node, or miss a hang"}.
 			Advise(problem.AfterSemicolon, "check the BMC and the kernel's log")
-	}
-	if d.quorum.Policy != quorum.Stop {
-		return problem.Trouble{}
 	}
 	if reason := d.watchdog.Unguarded(d.conf.HA.Deadtime + d.quorum.Time); reason != "" {
 		if d.watchdogWait() > 0 {

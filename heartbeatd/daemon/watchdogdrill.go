@@ -113,7 +113,7 @@ func (d *Daemon) lastWatchdogDrill(node string) cluster.WatchdogDrill {
 }
 
 func (d *Daemon) viewWatchdogDrills(v *cluster.View) {
-	if ha := d.conf.HA; ha.Watchdog != "" && len(ha.Nodes) == 2 {
-		v.WatchdogDrills = []cluster.WatchdogDrill{d.lastWatchdogDrill(ha.Nodes[0]), d.lastWatchdogDrill(ha.Nodes[1])}
+	if d.watchdog != nil && len(d.conf.HA.Nodes) == 2 {
+		v.WatchdogDrills = []cluster.WatchdogDrill{d.lastWatchdogDrill(d.conf.HA.Nodes[0]), d.lastWatchdogDrill(d.conf.HA.Nodes[1])}
 	}
 }
