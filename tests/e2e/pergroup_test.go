@@ -94,6 +94,12 @@ func TestPerGroup(t *testing.T) {
 	must(t, one, "sed -i /per-group/d"+reload)
 	must(t, two, "sed -i /per-group/d"+reload)
 	shows(one, "failover per-group is still in effect")
+	if err := testkit.Wait(limit, "the files are compared after the reload", func() bool {
+		nodes := slices.Concat(q.view("node1").Nodes, q.view("node2").Nodes)
+		return len(nodes) == 4 && !slices.ContainsFunc(nodes, func(n cluster.NodeView) bool { return n.FilesPending })
+	}); err != nil {
+		t.Fatal(err)
+	}
 	must(t, one, "hb_takeover")
 	settled("the groups are together again", "a1b1c1")
 	refused(one, "group web cannot move alone", "hb_standby", "web")
