@@ -97,7 +97,7 @@ type NodeView struct {
 
 	Without quorum.Right `json:"-"` // what our node may do if this one is lost; for dopd
 
-	Generation uint64 `json:"-"` // It changes when the peer's daemon starts. The daemon sets it.
+	Generation uint64 `json:"generation,omitempty"` // It changes when the peer's daemon starts. The daemon sets it.
 
 	BackupReport BackupReport `json:"-"` // It is set only for a live peer.
 	ProofReport  ProofReport  `json:"-"` // It is set only for a live peer with the same haresources.

@@ -92,6 +92,9 @@ func (d *Daemon) recordWatchdogDrill(ctx context.Context, encoded string) error 
 	}
 	result.Ended = time.Now().Truncate(time.Second)
 	return d.command(ctx, func() error {
+		if result.Result == cluster.WatchdogUnfed && d.lastWatchdogDrill(result.Node).Failed() {
+			return nil // A failure stays until another drill has a result.
+		}
 		d.watchdogDrills = append(slices.DeleteFunc(d.watchdogDrills, func(old cluster.WatchdogDrill) bool { return old.Node == result.Node }), result)
 		d.keep(d.paths.watchdogDrills(), "the results of the watchdog drills", d.watchdogDrills)
 		d.dirty = true

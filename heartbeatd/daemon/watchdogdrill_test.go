@@ -39,9 +39,11 @@ func TestWatchdogDrillNeverRunsBesideAGroup(t *testing.T) {
 func TestWatchdogDrillResultBelongsToItsDevice(t *testing.T) {
 	a := newTestNode(t, mediatest.NewHub(1), "node1", "watchdog /dev/null")
 	a.boot(options{})
-	result := base64.RawURLEncoding.EncodeToString([]byte(`{"node":"node1","result":"no_reset","device":"/dev/null"}`))
-	if err := a.ask("watchdog-drill", "record", result); err != nil {
-		t.Fatal(err)
+	for _, word := range []string{"no_reset", "unfinished"} { // The second must not replace the first.
+		result := base64.RawURLEncoding.EncodeToString([]byte(`{"node":"node1","result":"` + word + `","device":"/dev/null"}`))
+		if err := a.ask("watchdog-drill", "record", result); err != nil {
+			t.Fatal(err)
+		}
 	}
 	for _, c := range []struct {
 		device string

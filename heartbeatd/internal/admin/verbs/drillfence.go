@@ -19,8 +19,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/systemid"
 )
 
-var errDrillInterrupted = errors.New(`interrupted; heartbeat completes a fence operation that has begun, and "hb status" shows the present state`)
-
 // fenceDrill is one run of hb drill --fence.
 type fenceDrill struct {
 	peerDrill
@@ -48,7 +46,7 @@ func runFenceDrill(ctx context.Context, c *call) error {
 	err = errors.Join(d.unserved, err)
 	switch {
 	case ctx.Err() != nil:
-		return errDrillInterrupted
+		return fmt.Errorf(`%w; heartbeat completes a fence operation that has begun, and "hb status" shows the present state`, errDrillInterrupted)
 	case err != nil:
 		return d.failure(err)
 	case d.has("active"):

@@ -16,6 +16,8 @@ import (
 // exitDrillFailed is the exit code of hb_drill for a drill that was attempted.
 const exitDrillFailed exitCode = 3
 
+var errDrillInterrupted = errors.New("interrupted")
+
 // peerDrill is the common part of the drills that reset a node. That is always the peer, because the verb must survive to
 // see the result. It keeps no progress: the cluster recovers without it, and a repetition is a new drill.
 type peerDrill struct {

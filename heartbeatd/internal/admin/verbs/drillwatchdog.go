@@ -41,7 +41,7 @@ func runWatchdogDrill(ctx context.Context, c *call) error {
 	err := d.Perform(ctx, steps)
 	switch {
 	case ctx.Err() != nil:
-		return fmt.Errorf(`interrupted; if the drill has begun, %s is reset or feeds its watchdog again by itself, and "hb status" shows the present state`, d.peer)
+		return fmt.Errorf(`%w; if the drill has begun, the watchdog still resets %s, and "hb status" shows the present state`, errDrillInterrupted, d.peer)
 	case err != nil:
 		return d.failure(err)
 	}
@@ -82,15 +82,15 @@ func (d *watchdogDrill) expire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	d.result.Result = cluster.WatchdogUnfed
+	if err := d.record(ctx); err != nil { // The peer may never return.
+		return err
+	}
 	d.boot = boot
 	if d.result, err = d.On(d.peer).StarveWatchdog(ctx); err != nil {
 		return err
 	}
 	fed := time.Now()
-	d.result.Result = cluster.WatchdogUnfed
-	if err := d.Here.NoteWatchdogDrill(ctx, d.result); err != nil { // The peer may never return.
-		return err
-	}
 	if err := d.AwaitView(ctx, d.Local, bootTime, d.measure(fed)); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -59,7 +60,7 @@ func TestWatchdogDrill(t *testing.T) {
 			if code != c.code || !strings.Contains(fmt.Sprint(out, err), c.text) || began != (c.record != "") || a.Timer.Records["b"] != c.record {
 				t.Errorf("%+v: exit code %d, records %v: %v\n%s", c, code, a.Timer.Records, err, out)
 			}
-			if c.record != "unfinished" && b.Timer.Records["b"] != c.record {
+			if b.Timer.Records["b"] != c.record {
 				t.Errorf("%+v: b has the records %v", c, b.Timer.Records)
 			}
 		})
@@ -75,4 +76,20 @@ func TestInterruptedWatchdogDrill(t *testing.T) {
 		runs("db", "a")(t, w)
 		wantNoInterruption(t, w)
 	})
+}
+
+// A virtual machine can boot within deadtime, so that only its generation shows the reset. The verb reads the status as JSON.
+func TestWatchdogDrillNoticesAQuickBoot(t *testing.T) {
+	d := watchdogDrill{peerDrill: peerDrill{peer: "b"}, result: cluster.WatchdogDrill{TimeoutMS: 60_000}}
+	check := d.measure(time.Now())
+	for _, generation := range []uint64{7, 8} {
+		var v cluster.View
+		data, _ := json.Marshal(cluster.View{Nodes: []cluster.NodeView{{Name: "b", Status: "active", Generation: generation}}})
+		if err := json.Unmarshal(data, &v); err != nil {
+			t.Fatal(err)
+		}
+		if waiting, err := check(v); err != nil || (waiting == "") != (generation == 8) {
+			t.Errorf("generation %d: waiting for %q, %v", generation, waiting, err)
+		}
+	}
 }
