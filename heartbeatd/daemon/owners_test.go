@@ -153,7 +153,9 @@ func TestFailedStopSurvivesKilledDaemon(t *testing.T) {
 	if err := a.ask("standby"); err != nil {
 		t.Fatal(err)
 	}
-	nodes[1].runsOnly("a", "a2")
+	// Just after a restart, the group goes to the peer that is first known to be fit.
+	a.until("the group runs on one peer", func() bool { return nodes[1].runs("a2") != nodes[2].runs("a2") })
+	a.runsOnly()
 }
 
 func TestGroupLeftInPartIsCompleted(t *testing.T) {
