@@ -179,7 +179,7 @@ func (n *Node) absentTroubles() (list []model.Trouble) {
 		}
 		list = append(list, t)
 	}
-	if running := n.jobs.running; n.shutdown.reload && len(running) > 0 {
+	if running := n.jobs.running; n.shutdown.reload && len(running) > 0 && running[0] != n.pause.job {
 		list = append(list, model.Trouble{Kind: "reload_waiting", Subject: n.cfg.Node,
 			Text: fmt.Sprintf("the reload of %s waits for the scripts of %s", n.cfg.Node, cmp.Or(n.cfg.groupLabels(running[0].groups), "removed resources"))})
 	}
