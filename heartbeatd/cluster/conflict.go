@@ -11,7 +11,7 @@ type claim struct {
 	runs        bool // Something of the group runs there. This counts only in maintenance mode.
 	heartbeat   bool // The node runs Heartbeat 3.0.6, which does not know these rules.
 	leftovers   bool // The node found the group running at its start. This counts only against Heartbeat 3.0.6.
-	outvotes    bool // The node has won the vote of the witness against the other one (outvoted.go).
+	outvotes    bool // The node has won the vote of the witness against its peer (outvoted.go).
 	failed      bool // The node could not start the group.
 	took        bool // The node took the group over because the owner seemed dead.
 	rank        int  // This is the node's place among the candidates. The preferred node has the lowest.
