@@ -9,8 +9,6 @@ import (
 	"os"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/state"
@@ -18,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/writer"
 )
 
@@ -163,13 +162,6 @@ func (d *Daemon) keepMind(a cluster.KeepMind) {
 	})
 }
 
-// sinceBoot is a clock that goes on from one run to the next.
-func sinceBoot() time.Duration {
-	var ts unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts)
-	return time.Duration(ts.Nano())
-}
-
 // noteConfirmed keeps in memory (/run) until when the others know this node to be alive. If the daemon is killed, the next one
 // must stop the groups in the same time.
 func (d *Daemon) noteConfirmed() {
@@ -178,7 +170,7 @@ func (d *Daemon) noteConfirmed() {
 	}
 	if at := d.node.LastConfirmed(); !at.IsZero() {
 		var b [8]byte
-		binary.LittleEndian.PutUint64(b[:], uint64(sinceBoot()-time.Since(at)))
+		binary.LittleEndian.PutUint64(b[:], uint64(proc.Uptime()-time.Since(at)))
 		_, _ = d.confirmed.WriteAt(b[:], 0)
 	}
 }
@@ -192,7 +184,7 @@ func (d *Daemon) lastConfirmed() time.Time {
 	if _, err := d.confirmed.ReadAt(b[:], 0); err != nil || b == [8]byte{} {
 		return time.Time{}
 	}
-	ago := sinceBoot() - time.Duration(binary.LittleEndian.Uint64(b[:]))
+	ago := proc.Uptime() - time.Duration(binary.LittleEndian.Uint64(b[:]))
 	if ago < 0 {
 		return time.Time{} // of another boot
 	}

@@ -8,9 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/internal/proc"
 )
 
 // This file tells the process of a service from another one that was given its PID later.
@@ -51,9 +50,7 @@ func parseStat(stat string) (name string, started time.Duration) {
 
 // youngerThanFile reports that the process began after its PID file was written. A step of the clock can look the same.
 func (id identity) youngerThanFile() bool {
-	var uptime unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &uptime) // cannot fail for this clock
-	age := time.Duration(uptime.Nano()) - id.started
+	age := proc.Uptime() - id.started
 	return time.Since(id.written) > age+fileTimeSlack
 }
 

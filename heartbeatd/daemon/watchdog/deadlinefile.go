@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"example.org/classicha.git/internal/proc"
 )
 
 // deadlineFile holds one deadlineRecord. Without a file, it does nothing.
@@ -20,11 +20,7 @@ type deadlineRecord struct {
 }
 
 // sinceBoot is replaced in tests.
-var sinceBoot = func() time.Duration {
-	var ts unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts)
-	return time.Duration(ts.Nano())
-}
+var sinceBoot = proc.Uptime
 
 func openDeadlineFile(path string) deadlineFile {
 	f, _ := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600) // The daemon reports an unusable directory.
