@@ -46,7 +46,10 @@ func setup(name string, a []string) int {
 	return drbdsetup.Main(name, a, os.Stdin, os.Stdout, os.Stderr)
 }
 
-func main() { os.Exit(run(filepath.Base(os.Args[0]), os.Args[1:])) }
+func main() {
+	unix.Umask(0o022) // Every account may read the state. Files with data or secrets are created with stricter modes.
+	os.Exit(run(filepath.Base(os.Args[0]), os.Args[1:]))
+}
 
 func run(name string, args []string) int {
 	if name != "drbdadm" && len(args) == 1 && args[0] == "--version" {

@@ -179,6 +179,9 @@ func (p *parser) findMe(r *Resource) {
 		}
 		r.Me = h
 	}
+	if r.Me == nil {
+		r.Me = p.runningSection(r)
+	}
 	r.Ignored = r.Me == nil
 	r.Stacked = r.Me != nil && r.Me.Kind == Stacked
 	if r.Ignored {
@@ -191,6 +194,23 @@ func (p *parser) findMe(r *Resource) {
 	if r.Peer == r.Me {
 		r.Peer = r.Hosts[1]
 	}
+}
+
+// runningSection returns the section with which r, or the resource below it, is running on this host, or nil.
+func (p *parser) runningSection(r *Resource) *Host {
+	runsAs := func(of *Resource, h *Host) bool {
+		if p.env.StartedAs == nil {
+			return false
+		}
+		name, address := p.env.StartedAs(p.env.Hostname, of.Name)
+		return h.Kind == On && name != "" && h.Has(name) || h.Kind == Floating && h.Address.Setup() == address
+	}
+	for _, h := range r.Hosts {
+		if runsAs(r, h) || h.LowerRes != nil && slices.ContainsFunc(h.LowerRes.Hosts, func(lower *Host) bool { return runsAs(h.LowerRes, lower) }) {
+			return h
+		}
+	}
+	return nil
 }
 
 // nearlyMe warns about a resource that is not for this machine because of the case of

@@ -13,6 +13,9 @@ type Env struct {
 	// Hostname is uname -n; section "on NAME" is ours if NAME is equal to it,
 	// case included (drbd-config 1).
 	Hostname string
+	// StartedAs returns the host name and the local address ("ipv4:ADDRESS:PORT") of a resource that runs on the host, or "".
+	// They choose its section if the host has lost that name or address since.
+	StartedAs func(hostname, resource string) (name, address string)
 	// Abs makes a file name absolute; it is printed in "# FILE" and "defined
 	// at". Nil leaves names as they are.
 	Abs func(name string) string

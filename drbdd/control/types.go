@@ -86,6 +86,10 @@ type Resource struct {
 	Local   string   `json:"local,omitempty"`
 	Remote  string   `json:"remote,omitempty"`
 	Volumes []Volume `json:"volumes,omitempty"` // same order as View.Volumes
+	// Host is the host name at the time when the resource came up.
+	Host string `json:"host,omitempty"`
+	// ListenProblem says why Local cannot be used at the moment.
+	ListenProblem string `json:"listen_problem,omitempty"`
 	// Encryption is that of the present connection.
 	Encryption Encryption `json:"encryption,omitzero"`
 	// Certificates is the zero value unless the connection needs certificates.

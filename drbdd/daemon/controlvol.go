@@ -22,6 +22,8 @@ func (s *Server) changeVolume(ctx context.Context, v *volume, q control.Request)
 	switch q.Cmd {
 	case "attach":
 		return s.attach(ctx, v, q)
+	case "await-disk":
+		return s.awaitDisk(v, q)
 	case "disk-options":
 		return s.diskOptions(ctx, v, q)
 	case "del-minor":
@@ -194,7 +196,9 @@ func (s *Server) attachLocked(ctx context.Context, v *volume, q control.Request)
 			st.close()
 		}
 	} else {
-		v.evicted.CompareAndSwap(evicted, nil)
+		if d := v.evicted.Load(); d != nil && (d == evicted || d.Late != "") { // The disk may have failed again meanwhile.
+			v.evicted.CompareAndSwap(d, nil)
+		}
 	}
 	s.save()
 	return a

@@ -22,9 +22,12 @@ const (
 type evictedDisk struct {
 	Lower, Meta, Index string
 	Options            map[string]string `json:",omitempty"`
-	DeviceUUID         uint64
+	DeviceUUID         uint64            // For a late disk, 0 means that it is not known.
 	Reason             string
+	Late               lateness `json:",omitempty"`
 }
+
+var errOtherDisk = errors.New("it has other metadata now; run drbdadm attach to use it")
 
 // readmit carries out a Readmit action. It is called in the loop.
 func (r *resource) readmit(a replica.Readmit) {
@@ -42,33 +45,40 @@ func (r *resource) readmit(a replica.Readmit) {
 // readmitAfter tries to attach the disk until that succeeds, or until v.evicted changes.
 func (v *volume) readmitAfter(d *evictedDisk, pause time.Duration) {
 	v.evicted.Store(d)
-	go func() {
-		for logged := ""; ; {
-			select {
-			case <-time.After(pause):
-			case <-v.r.ctx.Done():
-				return
-			case <-v.r.s.ctx.Done():
-				return
-			}
-			if v.evicted.Load() != d {
-				return
-			}
-			pause = readmitEvery
-			if err := v.mayReadmit(d); err == nil {
-				v.attachEvicted(d)
-				pause = readmitRefused
-			} else if err.Error() != logged {
-				logged = err.Error()
-				v.r.s.logf(replica.Info, v, "%s stays detached: %v", d.Lower, err)
-			}
+	go v.tryReadmission(d, pause)
+}
+
+func (v *volume) tryReadmission(d *evictedDisk, pause time.Duration) {
+	for logged := ""; ; {
+		select {
+		case <-time.After(pause):
+		case <-v.r.ctx.Done():
+			return
+		case <-v.r.s.ctx.Done():
+			return
 		}
-	}()
+		if v.evicted.Load() != d {
+			return
+		}
+		pause = readmitEvery
+		err := v.mayReadmit(d)
+		if err == nil {
+			v.attachEvicted(d)
+			pause = readmitRefused
+		} else if err.Error() != logged {
+			logged = err.Error()
+			v.r.s.logf(replica.Info, v, "%s stays detached: %v", d.Lower, err)
+		}
+		if d.Late != "" && (errors.Is(err, errOtherDisk) || errors.Is(err, metadata.ErrNoMetadata)) { // It has been replaced.
+			v.evicted.CompareAndSwap(d, nil)
+			v.r.s.save()
+		}
+	}
 }
 
 // mayReadmit returns why the disk must stay detached, or nil.
 func (v *volume) mayReadmit(d *evictedDisk) error {
-	switch obstacle := v.readmitObstacle(); {
+	switch obstacle := v.readmitObstacle(d); {
 	case obstacle != "":
 		return errors.New(obstacle)
 	case v.r.s.hung.explain(d.Lower, d.Meta) != nil:
@@ -78,14 +88,14 @@ func (v *volume) mayReadmit(d *evictedDisk) error {
 }
 
 // readmitObstacle asks the core, because the answer can change without a new state.
-func (v *volume) readmitObstacle() string {
+func (v *volume) readmitObstacle(d *evictedDisk) string {
 	views := make(chan replica.View, 1)
 	v.r.loop.post(func(core *replica.Resource) { views <- core.View() })
 	select {
 	case view := <-views:
 		for _, w := range view.Volumes {
 			if w.Vol == v.nr && !w.HasDisk {
-				return w.ReadmitObstacle
+				return d.obstacle(w)
 			}
 		}
 	case <-v.r.ctx.Done():
@@ -129,8 +139,11 @@ func (s *Server) testDisk(d *evictedDisk) (err error) {
 	if err != nil {
 		return err
 	}
-	if md.Super.DeviceUUID != d.DeviceUUID {
-		return errors.New("it has other metadata now; run drbdadm attach to use it")
+	if md.Super.DeviceUUID != d.DeviceUUID && (d.Late == "" || d.DeviceUUID != 0) {
+		return errOtherDisk
+	}
+	if d.Late != "" { // It has not failed, and an array that is being rebuilt is slow.
+		return nil
 	}
 	began := time.Now()
 	if err = st.exercise(md.Layout.Super); err == nil && time.Since(began) > readmitLatency {

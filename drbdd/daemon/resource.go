@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"fmt"
+	"os"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -54,6 +55,7 @@ type resource struct {
 	net           map[string]string // nil: no network configuration
 	waiting       map[string]string // of the old syncer, for the next connect
 	local, remote string
+	host          string       // the host name when the resource came up
 	view          replica.View // as of the last change
 
 	ring               *uring.Thread // of devices, disks and the peer; nil where there is none
@@ -71,6 +73,7 @@ func newResource(s *Server, name string, o replica.ResourceOptions) (*resource, 
 	}
 	r := &resource{s: s, name: name, replies: map[uint64]func(replica.Reply){}}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
+	r.host, _ = os.Hostname()
 	var err error
 	if r.recvPool, err = blockdev.NewPool(s.set.Buffers); err == nil {
 		r.readPool, err = blockdev.NewPool(s.set.Buffers)
@@ -165,6 +168,7 @@ func (r *resource) followCore() {
 		for _, x := range w.Volumes {
 			if x.Vol == v.nr {
 				v.refresh(x)
+				v.followLateDisk(x)
 			}
 		}
 	}

@@ -252,9 +252,13 @@ func (r *resource) describe() control.Resource {
 	var w replica.View
 	var encryption control.Encryption
 	var scrubs []control.Scrub
+	var listenProblem string
 	r.loop.call(func(c *replica.Resource) {
 		w, encryption = c.View(), r.encryption()
 		scrubs = r.scrubStatus(w)
+		if r.conn != nil {
+			listenProblem = r.conn.ListenProblem()
+		}
 		if w.Net != nil && r.sess != nil && r.sess.Congested() {
 			w.Net.Congested = true
 			for i := range w.Volumes {
@@ -267,12 +271,13 @@ func (r *resource) describe() control.Resource {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := control.Resource{View: w, Options: r.options, Net: r.net, Local: r.local, Remote: r.remote, Encryption: encryption, Certificates: certificates, Snapshots: snapshots}
+	out.Host, out.ListenProblem = r.host, listenProblem
 	for i, x := range w.Volumes {
 		var cv control.Volume
 		for _, v := range r.vols {
 			if v.nr == x.Vol {
-				if d := v.evicted.Load(); d != nil && !x.HasDisk && !x.Delays.LastCopy {
-					out.View.Volumes[i].Delays.Evicted = d.Reason
+				if d := v.evicted.Load(); d != nil {
+					d.describe(&out.View.Volumes[i])
 				}
 				at := v.device()
 				cv = control.Volume{Device: at.path, FrontEnd: at.kind, Disk: v.lower, Meta: v.meta, Index: v.index, Options: v.options, Split: r.s.splits.of(r.name, v.nr)}

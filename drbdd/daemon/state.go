@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ type saved struct {
 
 type savedResource struct {
 	Name          string
+	Host          string `json:",omitempty"`
 	Options       map[string]string
 	Net           map[string]string `json:",omitempty"`
 	Connected     bool              // has a network configuration
@@ -60,7 +62,7 @@ func (s *Server) save() {
 		}
 		r.mu.Lock()
 		x := savedResource{Name: r.name, Options: r.options, Net: r.net, Connected: r.net != nil && r.view.Net != nil, Local: r.local, Remote: r.remote}
-		x.Suspended = r.view.Susp
+		x.Host, x.Suspended = r.host, r.view.Susp
 		for _, v := range r.vols {
 			y := savedVolume{Vol: v.nr, Minor: v.minor, Lower: v.lower, Meta: v.meta, Index: v.index, Options: v.options, Evicted: v.evicted.Load()}
 			y.DeviceUUID, y.KeepsDetach = v.deviceUUID, true
@@ -121,6 +123,9 @@ func (s *Server) restore() {
 		if r == nil {
 			continue
 		}
+		r.mu.Lock()
+		r.host = cmp.Or(x.Host, r.host)
+		r.mu.Unlock()
 		for _, y := range x.Volumes {
 			exposed := y.Exposed
 			if s.left(fmt.Sprintf("drbd%d", y.Minor)) == "" {
@@ -173,7 +178,7 @@ func (s *Server) restoreDisk(v *volume, y savedVolume) {
 			Reason: "the disk " + filepath.Base(y.Lower) + " could not be attached after a restart of drbdd",
 		}
 	}
-	if y.Evicted != nil && s.set.EvictAfter > 0 {
+	if y.Evicted != nil && (s.set.EvictAfter > 0 || y.Evicted.Late != "") {
 		v.readmitAfter(y.Evicted, readmitEvery)
 	}
 }

@@ -200,7 +200,9 @@ func (a *attempt) listen() meet.Event {
 	a.c.mu.Lock()
 	a.c.acc = a.acc
 	a.c.mu.Unlock()
-	if err := a.acc.open(a.ctx); err != nil {
+	err := a.acc.open(a.ctx)
+	a.c.listenErr.Store(&err)
+	if err != nil {
 		text, _ := whatFailed(err, "listen")
 		return meet.ListenFailed{Text: text}
 	}

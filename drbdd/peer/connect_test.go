@@ -96,13 +96,26 @@ func TestIncompatible(t *testing.T) {
 	}
 }
 
-// TestNoSuchAddress: without our own address there is nothing to try.
 func TestNoSuchAddress(t *testing.T) {
 	a := newNode(t, "a", quick(t, netip.MustParseAddrPort("192.0.2.1:7789"), freePort(t, "127.0.0.2"))).dial()
-	if e := a.wait("gave up"); !strings.HasPrefix(e.text, "bind before ") || !strings.HasSuffix(e.text, " failed, err = -99") {
+	if e := a.wait("failed"); e.text != "bind before listen failed, err = -99" {
 		t.Errorf("%+v", e)
 	}
-	a.conn.Wait()
+	if got := a.conn.ListenProblem(); got != "no interface has the replication address 192.0.2.1" {
+		t.Errorf("the problem is %q", got)
+	}
+}
+
+func TestPortBecomesFree(t *testing.T) {
+	a, b := two(t, func(_, _ *Config) {})
+	other, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(a.cfg.Local))
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.dial().wait("failed")
+	_ = other.Close()
+	b.dial()
+	a.wait("up")
 }
 
 // TestCrossedStarts: both nodes dial at the same moment, often, on the same ports.

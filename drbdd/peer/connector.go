@@ -2,8 +2,10 @@ package peer
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"example.org/classicha.git/drbdd/peer/meet"
@@ -17,6 +19,8 @@ type Connector struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 	told   atomic.Int32 // one of the values below
+
+	listenErr atomic.Pointer[error] // of the last attempt
 
 	mu  sync.Mutex
 	acc *acceptor // of the attempt under way
@@ -52,6 +56,19 @@ func (c *Connector) Close() {
 	defer c.mu.Unlock()
 	if c.acc != nil {
 		c.acc.stop()
+	}
+}
+
+// ListenProblem returns why the peer cannot connect to this node, or "". The Connector keeps trying, because a network
+// manager removes the address of a link while it has no carrier.
+func (c *Connector) ListenProblem() string {
+	switch err := c.listenErr.Load(); {
+	case err == nil || *err == nil:
+		return ""
+	case errors.Is(*err, syscall.EADDRNOTAVAIL):
+		return "no interface has the replication address " + c.cfg.Local.Addr().String()
+	default:
+		return (*err).Error()
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 type Delays struct {
 	Slow     string `json:",omitempty"` // a part that is slow, and still in use
 	Evicted  string `json:",omitempty"` // why a copy is out of use; the daemon fills it in for a local disk other than the LastCopy
+	Missing  string `json:",omitempty"` // The daemon names a disk here that was missing at the boot, also without EvictAfter.
 	WaitsFor string `json:",omitempty"` // what the requests of applications are waiting for
 	LastCopy bool   `json:",omitempty"` // The local disk will return without the peer, at the latest after a demotion.
 }

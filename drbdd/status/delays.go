@@ -8,7 +8,7 @@ import (
 
 // eachDelay calls show with the name and the text of each entry that is set.
 func eachDelay(d replica.Delays, show func(name, text string)) {
-	for _, f := range [][2]string{{"slow", d.Slow}, {"evicted", d.Evicted}, {"waiting-for", d.WaitsFor}} {
+	for _, f := range [][2]string{{"slow", d.Slow}, {"evicted", d.Evicted}, {"missing", d.Missing}, {"waiting-for", d.WaitsFor}} {
 		if f[1] != "" {
 			show(f[0], f[1])
 		}

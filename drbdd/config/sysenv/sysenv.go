@@ -32,7 +32,7 @@ const NodeVariable = "__DRBD_NODE__"
 func System() config.Env {
 	return config.Env{
 		Hostname: Hostname(), Abs: abs, Glob: glob, ReadFile: readFile, RealPath: realPath,
-		LocalAddr: LocalAddr, Terminal: term.IsTerminal(int(os.Stdin.Fd())),
+		LocalAddr: LocalAddr, StartedAs: startedAs(), Terminal: term.IsTerminal(int(os.Stdin.Fd())),
 	}
 }
 

@@ -64,7 +64,7 @@ type (
 		Conn    Conn
 	}
 	// ConnectFailed: the attempt failed. Text is for the log, empty if the failure is an
-	// everyday one; Fatal if our own address is not there.
+	// everyday one; Fatal if our own address is not there, which ends this attempt with Retry.
 	ConnectFailed struct {
 		Attempt int
 		Text    string

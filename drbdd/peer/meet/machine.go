@@ -80,7 +80,7 @@ func (m *Machine) Step(now time.Time, ev Event) []Action {
 	case ListenFailed:
 		if m.phase < securing { // afterwards nobody needs to connect
 			m.log(Err, ev.Text)
-			m.giveUp(ev.Text)
+			m.retry(ev.Text)
 		}
 	case Connected:
 		m.connected(ev)
@@ -212,7 +212,7 @@ func (m *Machine) connectFailed(ev ConnectFailed) {
 	switch {
 	case ev.Fatal:
 		m.phase = waiting // nothing to cancel
-		m.giveUp(ev.Text)
+		m.retry(ev.Text)
 	case m.check != notChecking:
 		m.enter(waiting, m.cfg.ConnectInt)
 	default:

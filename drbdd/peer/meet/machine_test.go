@@ -169,11 +169,11 @@ func TestConnectErrors(t *testing.T) {
 	s.want(Connected{2, 7}, "Drop7")
 	s.pass("Connect3")
 	s.want(ConnectFailed{2, "old", true}, "")
-	s.want(ConnectFailed{3, "bind before connect failed, err = -99", true}, "GiveUp")
-	s.wantLog("err: connect failed, err = -104", "err: bind before connect failed, err = -99", "warn: Discarding network configuration.")
+	s.want(ConnectFailed{3, "bind before connect failed, err = -99", true}, "Retry")
+	s.wantLog("err: connect failed, err = -104", "err: bind before connect failed, err = -99")
 
 	s = begun(t, testConfig())
-	s.want(ListenFailed{"bind before listen failed, err = -98"}, "CancelConnect, GiveUp")
+	s.want(ListenFailed{"bind before listen failed, err = -98"}, "CancelConnect, Retry")
 }
 
 func TestFeatures(t *testing.T) {

@@ -111,12 +111,7 @@ func (t *tool) targets() (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		if bad := t.badAddresses(x.res); bad != "" {
-			fmt.Fprint(t.err, bad)
-			if t.cmd.all == nil { // a dump shows it all the same
-				return 0, exitInvalid
-			}
-		}
+		_, _ = fmt.Fprint(t.err, t.badAddresses(x.res))
 		code, err := t.one(x)
 		if worst = max(worst, code); err != nil || code >= int(exitExec) {
 			return worst, err
@@ -146,8 +141,8 @@ func (t *tool) allResources() (int, error) {
 	for _, r := range here {
 		bad += t.badAddresses(r)
 	}
-	if bad != "" {
-		fmt.Fprint(t.err, bad)
+	_, _ = fmt.Fprint(t.err, bad)
+	if bad != "" && t.cmd.all != nil { // A dump is how a file is checked.
 		return 0, exitInvalid
 	}
 	if t.cmd.all != nil {
@@ -191,7 +186,8 @@ func (t *tool) nothingHere() (int, error) {
 }
 
 // badAddresses complains about an address of ours that is not configured here,
-// if the command needs it. Nothing is done in a dry run.
+// if the command needs it. Nothing is done in a dry run. Unlike DRBD's, the command
+// continues, because the address of a link without carrier comes later.
 func (t *tool) badAddresses(r *config.Resource) string {
 	if !t.cmd.checkIP || t.dry {
 		return ""

@@ -163,5 +163,5 @@ func (t *tool) checkDisks(r *config.Resource, vs []*config.Volume) error {
 }
 
 func (t *tool) planAttach(x target) {
-	t.plan.add(adjustDisk, x, "attach", func() (string, int, error) { return t.attachSteps(x) })
+	t.plan.add(adjustDisk, x, "attach", func() (string, int, error) { return t.attachOrAwait(x) })
 }

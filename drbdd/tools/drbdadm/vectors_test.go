@@ -29,6 +29,9 @@ func TestVectors(t *testing.T) {
 		if r.Name == "one-host" && r.Args[1] == "up" {
 			continue // This differs on purpose: see TestSingleHost.
 		}
+		if r.Name == "ip-not-here" && r.Args[0] == "up" {
+			r.RC = 0 // The text is the same, but only a warning.
+		}
 		conf, err := os.ReadFile(confFile("vectors/" + r.File))
 		if err != nil {
 			t.Fatal(err)
