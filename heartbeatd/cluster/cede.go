@@ -50,11 +50,11 @@ func (n *Node) cedeGroups() {
 func (k *many) mayCede(i int) bool { return k.movable(i) }
 func (k *many) cede(i int)         { k.release([]int{i}, nil) }
 
-// mayCede is false if the peer is barred from a group of the class.
+// mayCede is false if the peer is barred from a group of the class, unless its copy is the only one that can be forced.
 func (c *classic) mayCede(g int) bool {
 	n := c.n
 	return c.movable(c.classOf(g)) && !n.now.Before(n.here[g].evacuation.retry.at) && !slices.ContainsFunc(n.tracked(), func(m *copies.Mirror) bool {
-		return m.Peer.Barred && slices.Contains(c.together(g), n.layout.GroupIndex(m.Group))
+		return m.Peer.Barred && !m.MissesNewerDisk() && slices.Contains(c.together(g), n.layout.GroupIndex(m.Group))
 	})
 }
 

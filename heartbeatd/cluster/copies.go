@@ -53,6 +53,15 @@ func (n *Node) lease() time.Duration {
 	return n.cfg.FailoverLease
 }
 
+func (n *Node) observeCopies() {
+	n.copies.Observe(n.now, n.mirrors)
+	if n.partner() != nil && n.cfg.Quorum.Mind.Takes() { // The last incarnation has continued alone.
+		for _, m := range n.tracked() {
+			m.ResumeClaim(n.now)
+		}
+	}
+}
+
 func (n *Node) reportCopies(status *message.Message) {
 	if n.copies != nil {
 		if n.cfg.FallbackLease > 0 {
@@ -129,7 +138,6 @@ func (n *Node) copyTimers() {
 	}
 	n.evacuate()
 	n.cedeGroups()
-	n.clearRepairedStarts()
 	if records, due := n.copies.NextWrite(n.now); due {
 		n.do(StoreCopies{Records: records})
 	}
@@ -198,10 +206,13 @@ func (n *Node) copyReason(g int) (why arbiter.Reason, resource string) {
 		p, reverted := n.other(), m.Record == arbiter.Reverted
 		uses := m.Group == n.cfg.Groups[g].Key || m.Record.Bars() && !n.copies.Observed()
 		uncompared := func(v mirror.MirrorView) bool {
-			return v.Disk == "Consistent" && (v.PeerDisk == "Diskless" || v.PeerDisk == "Failed") && v.Resource() == m.Name
+			return (v.Disk == "Consistent" || m.Record == arbiter.Stale && !m.Primary) && (v.PeerDisk == "Diskless" || v.PeerDisk == "Failed") && v.Resource() == m.Name
 		}
 		if uses && (!m.Peer.Barred || m.Record.Bars()) && slices.ContainsFunc(n.mirrors, uncompared) {
 			return arbiter.Uncompared, m.Name
+		}
+		if uses && m.Disk == arbiter.PeerUpToDate && m.MissesNewerDisk() && (p.stays() || m.Lead == arbiter.Ahead) {
+			return arbiter.NewerDiskMissing, m.Name
 		}
 		if uses && p.stays() && m.IsContested() {
 			return arbiter.Contested, m.Name

@@ -3,8 +3,6 @@ package cluster
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -22,20 +20,9 @@ func (n *Node) noteStarts(j *job, ev JobDone) {
 		switch inPart := n.services.InPart(g); {
 		case j.kind == Acquire && (slices.Contains(ev.Failed, g) || inPart):
 			n.failedOps.StartFailed(n.now, g, ev.Reason)
-			n.here[g].lackedData = slices.ContainsFunc(n.tracked(), func(m *copies.Mirror) bool {
-				return m.Group == n.cfg.Groups[g].Key && m.Disk == arbiter.Unusable
-			})
+			n.here[g].lackedPrecondition = !inPart && n.lacksPrecondition(g)
 		case j.kind == Acquire, n.here[g].state == GroupRunning && !inPart:
-			n.failedOps.Started(g)
-		}
-	}
-}
-
-// clearRepairedStarts forgets each start that failed for lack of data, once the local disks are UpToDate again.
-func (n *Node) clearRepairedStarts() {
-	for g := range n.here {
-		if h := &n.here[g]; h.lackedData && n.mirrorsWith(g).Promotable() && n.readmit(g) {
-			h.lackedData = false
+			n.here[g].lackedPrecondition = false
 			n.failedOps.Started(g)
 		}
 	}

@@ -353,6 +353,7 @@ func (n *Node) timers() {
 	}
 	n.ipfailTimers()
 	n.addresses.Timers()
+	n.preconditionTimers()
 	n.carrierTimers()
 	n.services.Timers()
 	if n.findsStrays() && (n.leftovers == nil || n.jobs.idle()) { // A resource that is being stopped is not a stray.

@@ -33,6 +33,7 @@ type policy interface {
 	whose(group int) (w whose, owner string)                   // who may start it now
 	keeps(group int) bool                                      // it has run here, and we restarted in place
 	tookOver(group int) bool                                   // this node has it because its owner seemed dead
+	startAgain(g int) (done bool)                              // the cause of its failed start has passed
 	startedByHand(failed []int)                                // somebody had groups of ours started
 	couldLeave(group int) bool                                 // another node may have a group that runs here, now
 	leave(group int)                                           // it shall; those of together go with it

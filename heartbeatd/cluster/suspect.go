@@ -12,7 +12,7 @@ func (n *Node) mirrorsChanged(ev Mirrors) {
 	n.noteReplication()
 	n.mirrors, n.unassigned = mapList(ev.List, importMirror), mapList(ev.Unassigned, importMirror)
 	if n.copies != nil {
-		n.copies.Observe(n.now, n.mirrors)
+		n.observeCopies()
 	}
 	n.pause.noteMirrors(n.now, facts{n}.MirrorConnected())
 	n.hints.SetPingTimeout(ev.PingTimeout)

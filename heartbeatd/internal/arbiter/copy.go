@@ -58,8 +58,9 @@ func NoCopy(state string) bool {
 
 // Copy is one node's state of the protocol of track_copies, for one mirror.
 type Copy struct {
-	Disk    Disk
-	Primary bool
+	Disk     Disk
+	Primary  bool
+	Diskless bool // DRBD cannot compare the copies, because a local disk is missing. This must be set before Observe.
 
 	Lead    Lead
 	AheadAt time.Time // Lead became Ahead at this time.
@@ -80,10 +81,28 @@ func (c *Copy) Observe(now time.Time, disk Disk, primary bool) {
 		c.Record = Unrecorded // The operator has forced the promotion, so this copy gets writes of its own.
 	}
 	c.Disk, c.Primary = disk, primary
-	if disk == PeerUpToDate {
+	c.becomeLevel()
+	c.reviewClaim(now)
+}
+
+func (c *Copy) becomeLevel() {
+	if c.Disk == PeerUpToDate && !c.MissesNewerDisk() {
 		c.Lead, c.AheadAt, c.GrantedAt = Level, time.Time{}, later(c.GrantedAt, c.HeardAt)
 	}
-	c.reviewClaim(now)
+}
+
+// MissesNewerDisk reports whether the missing local disk may have writes that the peer lacks. Without that disk, DRBD accepts
+// any peer that calls itself UpToDate, unless this node is Primary.
+func (c *Copy) MissesNewerDisk() bool {
+	return c.Diskless && !c.Primary && c.Lead != Level && (c.Lead == Ahead || c.Peer.Barred || c.HeardAt.IsZero())
+}
+
+// ResumeClaim is called if the last incarnation had the right to continue alone. A disk would show whether it has
+// written alone. Without one, the node must assume so.
+func (c *Copy) ResumeClaim(now time.Time) {
+	if c.Diskless && !c.Primary && c.Lead == LeadUnknown && !c.Record.Bars() {
+		c.Claim(now)
+	}
 }
 
 // reviewClaim lets a barred Secondary withdraw its claim once the peer has recorded it. Of two copies that both seem to be
@@ -123,6 +142,9 @@ func (c *Copy) Receive(now time.Time, r Report, echoOf time.Time) {
 	case r.Lead == Level && !echoOf.IsZero():
 		c.Record, c.LeasedAt = Current, echoOf
 	}
+	if c.Diskless && !c.Primary {
+		c.becomeLevel()
+	}
 	c.reviewClaim(now)
 }
 
@@ -153,7 +175,7 @@ func (c *Copy) Settled() bool { return c.Lead == Level || c.Lead == Withdrawn ||
 
 // Cedes reports whether this node leaves the mirror's group to a live peer, because it could not promote the mirror.
 func (c *Copy) Cedes() bool {
-	return c.Record == Reverted || c.Record == Stale && !c.Primary && c.Disk != PeerUpToDate
+	return c.Record == Reverted || c.Record == Stale && !c.Primary && (c.Disk != PeerUpToDate || c.MissesNewerDisk())
 }
 
 // IsContested reports whether this stale copy may have writes of its own, and the peer's copy is barred too.
@@ -206,17 +228,21 @@ func (t *Tracking) Claims() bool {
 }
 
 const (
-	forceRemedy  = `start PEER, or make sure that it is powered off and accept the loss of its last writes with "drbdadm primary --force RESOURCE"`
-	leaseRemedy  = `start PEER, or make sure that it is powered off and accept the loss of such writes with "hb_takeover --off PEER"`
-	attachRemedy = `attach it, or accept the loss of its last writes with "drbdadm primary --force RESOURCE"`
-	chooseRemedy = `connect the mirror, or run "drbdadm primary --force RESOURCE" on the node whose data is to be kept`
-	orForce      = "; " + forceRemedy
+	forceRemedy      = `start PEER, or make sure that it is powered off and accept the loss of its last writes with "drbdadm primary --force RESOURCE"`
+	leaseRemedy      = `start PEER, or make sure that it is powered off and accept the loss of such writes with "hb_takeover --off PEER"`
+	attachRemedy     = `attach it, or accept the loss of its last writes with "drbdadm primary --force RESOURCE"`
+	attachHereRemedy = attachRemedy + " on PEER"
+	chooseRemedy     = `connect the mirror, or run "drbdadm primary --force RESOURCE" on the node whose data is to be kept`
+	orForce          = "; " + forceRemedy
 
 	leaseExpired Reason = "PEER was not fenced within failover_lease, and may have written to RESOURCE alone; " + leaseRemedy
 )
 
-// Uncompared is the obstacle of a node that has booted beside a peer without a disk, unless that peer is barred.
+// Uncompared is the obstacle of a Consistent or stale copy beside a peer without a disk, unless only that peer is barred.
 const Uncompared Reason = "the missing disk of PEER may have newer data of RESOURCE; " + attachRemedy
+
+// NewerDiskMissing is the obstacle of a node for which MissesNewerDisk is true.
+const NewerDiskMissing Reason = "the missing local disk may have newer data of RESOURCE than that of PEER; " + attachHereRemedy
 
 // Contested is the obstacle of a copy that was written alone, as the peer's was.
 const Contested Reason = "both this node and PEER may have written to RESOURCE alone; " + chooseRemedy
@@ -226,7 +252,7 @@ const NoUsableCopy Reason = "the local disk holds no usable copy of RESOURCE; st
 
 // Parts separates an obstacle from its remedy, if that is one of those which can lose data.
 func (r Reason) Parts() (fact, remedy Reason) {
-	for _, risky := range []string{forceRemedy, leaseRemedy, attachRemedy, chooseRemedy} {
+	for _, risky := range []string{forceRemedy, leaseRemedy, attachRemedy, attachHereRemedy, chooseRemedy} {
 		if before, found := strings.CutSuffix(string(r), "; "+risky); found {
 			return Reason(before), Reason(risky)
 		}

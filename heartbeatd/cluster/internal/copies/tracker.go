@@ -94,6 +94,7 @@ func (t *Tracker) Observe(now time.Time, list mirror.List) {
 		if disk != m.Disk {
 			m.Since = now
 		}
+		m.Diskless = volumes.Diskless()
 		m.Observe(now, disk, volumes.Primary())
 		m.vouched = m.Primary || len(volumes) > 0 && !slices.ContainsFunc(volumes, func(v mirror.MirrorView) bool { return !v.Connected() })
 		if m.vouched && m.Record == arbiter.Reverted {

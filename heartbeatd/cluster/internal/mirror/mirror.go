@@ -136,3 +136,13 @@ func (l List) Primary() bool {
 func (l List) Promotable() bool {
 	return !slices.ContainsFunc(l, func(m MirrorView) bool { return m.Problem != "" || m.Disk != "UpToDate" })
 }
+
+// HasData reports whether this node has an UpToDate disk, or is connected to one.
+func (m MirrorView) HasData() bool {
+	return m.Problem == "" && m.Disk == "UpToDate" || m.Connected() && m.PeerDisk == "UpToDate"
+}
+
+// Diskless reports whether a local disk is missing or has failed.
+func (l List) Diskless() bool {
+	return slices.ContainsFunc(l, func(m MirrorView) bool { return failedDisk(m.Disk) })
+}

@@ -71,6 +71,13 @@ func (s *Supervisor) StartFailed(g int) {
 	}
 }
 
+// ForgetFailedStart undoes StartFailed.
+func (s *Supervisor) ForgetFailedStart(g int) {
+	if h := &s.groups[g]; h.chance.cause == noCause {
+		h.marked = false
+	}
+}
+
 // mark bars this node from group g, because the monitor cause has failed or the group did not start.
 func (s *Supervisor) mark(g, cause int) {
 	h := &s.groups[g]
