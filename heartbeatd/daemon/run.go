@@ -17,10 +17,11 @@ import (
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/sdnotify"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/internal/fdwait"
 	"example.org/classicha.git/internal/writer"
-	"golang.org/x/sys/unix"
 )
 
 // Exit codes of heartbeat (heartbeat-config 6).
@@ -83,6 +84,10 @@ func start(p Paths, o options, args []string, stderr io.Writer) int {
 	lines, ok := config.StartLog(found)
 	if !ok {
 		sayOnce(l.Config, stderr, lines)
+		if isUnknownHost(l.Config) && startedByBoot() {
+			awaitHostName(p.Conf)
+			return start(p, o, args, stderr)
+		}
 		return exitConfig
 	}
 	if pid, st := state.CheckPID(p.PID); st == state.Running {

@@ -250,6 +250,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	if !d.opt.noManage {
 		d.startBackups()
 		d.startProofs()
+		go d.watchHostName(d.conf.HA.Node)
 		go d.watchStopNote() // The daemon's end does not wait for it, since the state directory may hang.
 	}
 	d.clients = newClients(d)

@@ -38,7 +38,7 @@ func (w *Watch) watchSettings(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		list := keyTroubles(w.o.Node, running, time.Now())
+		list := append(keyTroubles(w.o.Node, running, time.Now()), waitTroubles(w.o.Node, running)...)
 		for _, d := range differences(w.o.Node, drbdenv.MainFile(), w.uses, running) {
 			list = append(list, cluster.Trouble(problem.Trouble{Kind: "drbd_adjust_needed", Subject: d.subject, Text: d.text}.Advise(problem.InBrackets, d.remedy)))
 		}
@@ -121,6 +121,9 @@ func differences(node, file string, uses []Use, running []control.Resource) (lis
 	for _, r := range conf.Resources {
 		switch i := slices.IndexFunc(running, func(s control.Resource) bool { return s.View.Name == r.Name }); {
 		case r.Ignored || r.Me == nil:
+		case i >= 0 && r.Me.Kind == drbdconf.On && !r.Me.Has(drbdenv.Hostname()):
+			list = append(list, difference{r.Name, fmt.Sprintf("drbd.conf has no section for the new host name of %s, so %s would not start again", node, r.Name),
+				fmt.Sprintf(`run "hostnamectl set-hostname %s" on %s`, running[i].Host, node)})
 		case i >= 0:
 			if names := drbddiff.Unapplied(conf, r, running[i]); len(names) > 0 {
 				add(r.Name, "runs with other settings for "+strings.Join(names, ", "))

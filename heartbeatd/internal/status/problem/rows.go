@@ -48,7 +48,7 @@ var (
 		effect(SameSubject, "fence_pending", "node_being_fenced", "takeover_blocked", "waiting_for_peer", "node_never_heard", "power_on_failed",
 			"generation_behind", "witness_vote_elsewhere", "witness_not_informed", "quorum_not_agreed", "link_dead", "maintenance"),
 		effect(Always, "no_quorum", "groups_paused", "cannot_decrypt", "group_unknown", "transition_stalled", "transition"),
-		effect(Partner, "mirror_replication_lost"),
+		effect(Partner, "mirror_replication_lost", "cannot_listen"),
 		effect(AwaitsFencing, "mirror_io_suspended"),
 		{When: AwaitsNode, Traits: Outage},
 	}

@@ -23,6 +23,12 @@ var mirrors = []Row{
 		Manual: "The two copies of a mirror have diverged.",
 	},
 	{
+		Kind: "disk_missing", Severity: Warning, Rank: 19, Traits: OwnWords, Runbook: "a-disk-has-failed",
+		Causes: []Effect{effect(SameSubject, "mirror_disk_failed", "mirror_no_data"), {When: GroupOfMirror, Traits: Outage}},
+		Next:   []Step{{Text: "Start or unlock the device, and drbdd attaches it. To list the devices, run on {node}", Command: "lsblk", On: "{node}"}},
+		Manual: "A disk of a mirror was missing at the boot, and drbdd is waiting for it.",
+	},
+	{
 		Kind: "mirror_disk_failed", Severity: Warning, Alert: OwnEvent, Rank: 20, Traits: OwnWords | OfMirror, Runbook: "a-disk-has-failed",
 		Causes: []Effect{effect(SameSubject, "mirror_disk_failed", "mirror_no_data", "slow_copy")},
 		Next:   []Step{{Text: "Do not replace a disk yet. First run on each node", Command: "drbdadm status {resource}"}},
@@ -32,6 +38,11 @@ var mirrors = []Row{
 		Kind: "mirror_replication_lost", Severity: Warning, Alert: OwnEvent, Traits: OwnWords | OfMirror | ShownByPart, Runbook: "replication-is-down",
 		Next:   []Step{{Text: "Check the replication link, and run on both nodes", Command: "drbdadm status {resource}"}},
 		Manual: "A mirror is not connected to its peer.",
+	},
+	{
+		Kind: "cannot_listen", Severity: Warning, Alert: Silent, Traits: OwnWords | Advisory | Foresight, Runbook: "replication-is-down",
+		Next:   []Step{{Text: "Check the replication cable; drbdd keeps trying. To list the addresses, run on {node}", Command: "ip -brief address", On: "{node}"}},
+		Manual: "The replication address of a node is missing, as on a link without carrier, or its port is in use.",
 	},
 	{
 		Kind: "mirror_resync", Severity: Warning, Traits: OwnWords | OfMirror | ShownByPart | LeftByVerb, Runbook: "a-resync-is-running",
