@@ -84,7 +84,7 @@ END`
 
 func newCluster(t *testing.T, image *machines.System, s setup) *cluster {
 	t.Helper()
-	c := &cluster{t: t, Site: machines.NewSite(t, image, machines.SiteOptions{DiskSize: 192 << 20, Witness: s.hasWitness(), FallibleVar: true})}
+	c := &cluster{t: t, Site: machines.NewSite(t, image, machines.SiteOptions{DiskSize: 192 << 20, Witness: s.hasWitness(), FallibleVar: true, Manager: machines.Networkd})}
 	if s.hasBucket() {
 		c.addBucket(s)
 	}

@@ -24,7 +24,7 @@ const becomeRPMSystem = `rm -rf /etc/init.d /etc/rc?.d /lib/lsb /lib/systemd/sys
 
 func enterpriseImage(t *testing.T) *machines.System {
 	t.Helper()
-	image := machines.NewServerImage(t, nil, "postgresql", machines.FenceAgents(), "ipmitool", "dnf", "firewalld", "xfsprogs", "attr")
+	image := machines.NewServerImage(t, nil, "postgresql", machines.FenceAgents(), "ipmitool", "dnf", "firewalld", "xfsprogs", "attr", "network-manager")
 	addBaseRepository(t, image)
 	onHost(t, `flock Makefile make -s packages FORMATS=rpm PACKAGES="$to"`, "to="+image.Path("/usr/ours"))
 	layout, err := os.ReadFile("testdata/enterprise/layout.sh")
@@ -48,7 +48,7 @@ const databaseLabel = "system_u:object_r:postgresql_db_t:s0"
 func TestHostsEnterprise(t *testing.T) {
 	needRecipes(t)
 	needSystemd(t)
-	recipe{page: "enterprise", image: enterpriseImage,
+	recipe{page: "enterprise", image: enterpriseImage, site: machines.SiteOptions{Manager: machines.NM},
 		surroundings: func(f *fresh) {
 			f.expect("serv-a", `set -e; su - postgres -c 'initdb --no-sync -A peer --auth-host=ident -D data'; systemctl enable --now postgresql
 				setfattr -n security.selinux -v `+databaseLabel+` /var/lib/pgsql /var/lib/pgsql/data/PG_VERSION`, 0, "")

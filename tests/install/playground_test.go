@@ -28,6 +28,7 @@ $M console serv-a [LINE]        prints the output of /dev/console and the causes
 $M event serv-a loses power     makes something happen to the hardware. Join several events with "and". The events are:
 %s
 
+Except with libvirt, a network manager configures the nodes, and eth1 is a direct cable that has no carrier while the peer is off.
 reboot and poweroff work. apt-get cannot download anything: name the packages that you need with WITH=.
 The playground ends at %s, on Ctrl-C, or with: kill %d
 `
@@ -52,7 +53,13 @@ func TestPlayground(t *testing.T) {
 	if bucket >= 0 {
 		packages[bucket] = "ca-certificates"
 	}
-	f := machines.NewSite(t, freshImage(t, packages...), machines.SiteOptions{Witness: true, SpareDisks: true})
+	options := machines.SiteOptions{Witness: true, SpareDisks: true, Manager: machines.Networkd}
+	if guest >= 0 {
+		options.Manager = machines.NoManager // libvirtHosts moves the addresses to a bridge.
+	} else if slices.Contains(packages, "network-manager") {
+		options.Manager = machines.NM
+	}
+	f := machines.NewSite(t, freshImage(t, packages...), options)
 	if guest >= 0 {
 		libvirtHosts(&fresh{f, t})
 		fmt.Printf("Both nodes have the bridge br0, and serv-a runs the guest web. The client reaches it with: curl http://%s/\n", guestAddress)

@@ -1,6 +1,7 @@
 package machines
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -27,15 +28,18 @@ func (m *Machine) segments() []Segment { return slices.Sorted(maps.Keys(m.spec.A
 func (m *Machine) addInterface(segment Segment) error {
 	port, pid := m.Port(segment), m.pid.Load()
 	script := fmt.Sprintf("ip link add %s type veth peer name eth%d address 02:00:00:00:0%[2]d:0%d netns %d\n", port, segment, m.number, pid)
-	if !m.pulled[segment] {
-		script += "ip link set " + port + " up\n"
-	}
 	script += fmt.Sprintf("ip link set %s master br%d\n", port, segment)
-	inside := fmt.Sprintf("ip addr add %s/24 brd + dev eth%d; ip link set eth%[2]d up", m.Address(segment), segment)
-	if segment == ClientNet && m.spec.Gateway != "" {
-		inside += "; ip route add default via " + m.spec.Gateway
+	if m.spec.Manager == NoManager {
+		inside := fmt.Sprintf("ip addr add %s/24 brd + dev eth%d; ip link set eth%[2]d up", m.Address(segment), segment)
+		if segment == ClientNet && m.spec.Gateway != "" {
+			inside += "; ip route add default via " + m.spec.Gateway
+		}
+		script += fmt.Sprintf("nsenter -t %d -n sh -ec '%s'", pid, inside)
 	}
-	return m.lab.Shell(script + fmt.Sprintf("nsenter -t %d -n sh -ec '%s'", pid, inside))
+	if err := m.lab.Shell(script); err != nil {
+		return err
+	}
+	return m.setPort(segment, !m.pulled[segment])
 }
 
 // RecreateInterface does what reloading a driver or restarting a network manager does.
@@ -59,13 +63,10 @@ func (m *Machine) PullCable(segment Segment, pulled bool) error {
 	m.power.Lock()
 	defer m.power.Unlock()
 	m.pulled[segment] = pulled
-	switch {
-	case !m.On():
+	if !m.On() {
 		return nil
-	case pulled:
-		return m.lab.Shell("ip link set " + m.Port(segment) + " down")
 	}
-	return m.lab.Shell("ip link set " + m.Port(segment) + " up")
+	return m.setPort(segment, !pulled)
 }
 
 func (m *Machine) removeCables() error {
@@ -73,5 +74,9 @@ func (m *Machine) removeCables() error {
 	for _, segment := range m.segments() {
 		ports += " " + m.Port(segment)
 	}
-	return m.lab.Shell("for p in" + ports + "; do ip link set $p down; done; for p in" + ports + "; do ip link del $p; done")
+	err := m.lab.Shell("for p in" + ports + "; do ip link set $p down; done; for p in" + ports + "; do ip link del $p; done")
+	if m.spec.Manager != NoManager {
+		err = errors.Join(err, m.setPort(ReplicationNet, false))
+	}
+	return err
 }

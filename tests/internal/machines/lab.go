@@ -16,9 +16,10 @@ import (
 // Lab is a network and the machines that are connected to it.
 type Lab struct {
 	*Network
-	dir       string
-	removeDir func()
-	machines  []*Machine
+	dir         string
+	removeDir   func()
+	machines    []*Machine
+	replication directCable
 
 	closed     atomic.Bool
 	background errgroup.Group // watches the running machines
@@ -27,7 +28,7 @@ type Lab struct {
 // NewLab creates a lab without machines. The test has the given address on ClientNet. The caller must close the lab.
 func NewLab(address string) (*Lab, error) {
 	var err error
-	l := new(Lab)
+	l := &Lab{replication: directCable{ready: map[string]bool{}}}
 	if l.dir, l.removeDir, err = lab.Scratch("hb-fresh-"); err != nil {
 		return nil, err
 	}
@@ -51,6 +52,9 @@ type Spec struct {
 	Target    string             // The default is multi-user.target.
 	VarSize   int64              // If it is not 0, /var is a disk of that many bytes, which can fill up.
 	Volatile  bool               // A power cut loses what was not flushed to the disks.
+
+	// With a Manager, ReplicationNet is a direct cable to the one other machine that has one.
+	Manager NetworkManager
 
 	FallibleVar bool // The disk of /var has a write cache, and SetSystemDisk can make it fail. It is slower.
 }
@@ -80,7 +84,7 @@ func (m *Machine) install() error {
 	if err := RunOnHost("sh", "-ec", installScript, "sh", m.spec.Image.dir, m.Path("/"), m.Name(), strings.Join(m.spec.Hosts, "\n")); err != nil {
 		return err
 	}
-	return m.installVar()
+	return errors.Join(m.installNetwork(), m.installVar())
 }
 
 // Machine returns the machine of that name, or nil.

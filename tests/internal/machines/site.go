@@ -49,8 +49,9 @@ type SiteOptions struct {
 	// SpareDisks adds the empty disks /dev/sdc and /dev/sdd to each node. They have no write cache and no faults.
 	SpareDisks bool
 	SpareSize  int64 // The default is DiskSize.
-	// FallibleVar sets that field in the Spec of each node.
+	// These set the same fields in the Spec of each node.
 	FallibleVar bool
+	Manager     NetworkManager
 }
 
 // NewSite boots the machines of SiteLayout from an image of NewServerImage, and removes them at the end of the test.
@@ -67,6 +68,7 @@ func NewSite(t testing.TB, image *System, options SiteOptions) *Site {
 		{Name: "client", Addresses: map[Segment]string{ClientNet: "192.0.2.100", ManagementNet: "203.0.113.100"}, Target: "basic.target"},
 	}
 	specs[0].FallibleVar, specs[1].FallibleVar = options.FallibleVar, options.FallibleVar
+	specs[0].Manager, specs[1].Manager = options.Manager, options.Manager
 	if options.Witness {
 		specs = append(specs, Spec{Name: "witness", Addresses: map[Segment]string{ClientNet: "192.0.2.101", ManagementNet: "203.0.113.101"}})
 	}
@@ -88,6 +90,11 @@ func NewSite(t testing.TB, image *System, options SiteOptions) *Site {
 	}
 	for _, m := range s.machines {
 		m.AwaitBoot(t)
+		for _, segment := range m.segments() {
+			if m.spec.Manager != NoManager {
+				m.Await(t, m.Address(segment), "ip", "address")
+			}
+		}
 	}
 	return s
 }
