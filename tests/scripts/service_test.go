@@ -154,18 +154,32 @@ func TestDrbddiskWithoutDRBD(t *testing.T) {
 	status(t, false, "drbddisk", "r0")
 }
 
+// fakeLVM has the group vg0 with two volumes, and an active volume of the group vg0-b. tests/kernel has the real LVM.
+func fakeLVM(t *testing.T) {
+	t.Helper()
+	command(t, "mount", "-t", "tmpfs", "block", "/sys/block")
+	t.Cleanup(func() { command(t, "umount", "/sys/block") })
+	const create = `create() { d=/sys/block/dm-$1/dm; mkdir -p $d; echo $2 >$d/name; echo LVM-x >$d/uuid; }; `
+	command(t, "sh", "-c", create+"create 0 vg0--b-0")
+	tool(t, "vgs", "")
+	tool(t, "vgchange", create+`[ "$*" = "-a y vg0" ] || exit 5; create 1 vg0-1; create 2 vg0-2`)
+	tool(t, "dmsetup", `[ ! -e /run/lvm.busy ] || { rm /run/lvm.busy; exit 1; }; rm -r /sys/block/dm-${2##*-}`)
+}
+
 func TestLVM(t *testing.T) {
-	tool(t, "vgchange", `case "$1 $2 $3" in
-"-a y vg0") echo active >/run/lvm.vg0;;
-"-a n vg0") [ ! -e /run/lvm.busy ] || { rm /run/lvm.busy; exit 5; }; : >/run/lvm.vg0;;
-*) exit 5;; esac`)
-	tool(t, "lvs", `for a in "$@"; do :; done; [ -e /run/lvm.$a ] || exit 5; cat /run/lvm.$a`)
-	put(t, "/run/lvm.vg0", "")
-	cycle(t, func() bool { return read("/run/lvm.vg0") == "active\n" }, "LVM", "vg0")
-	cycle(t, nil, "LVM", "/dev/vg0")
+	fakeLVM(t)
+	active := func() bool { return read("/sys/block/dm-2/dm/name") != "" }
+	cycle(t, active, "LVM", "vg0")
+	cycle(t, active, "LVM", "/dev/vg0")
+	status(t, true, "LVM", "vg0-b")
 	run(t, "LVM", "vg0", "start").ok(t)
+	command(t, "/run/bin/dmsetup", "remove", "vg0-2")
+	run(t, "LVM", "vg0", "start").ok(t)
+	if !active() {
+		t.Error("the start has skipped a partly active group")
+	}
 	put(t, "/run/lvm.busy", "")
-	run(t, "LVM", "vg0", "stop").ok(t) // again after a second
+	run(t, "LVM", "vg0", "stop").ok(t) // It tries again.
 	run(t, "LVM", "nosuch", "start").fails(t, "cannot activate volume group nosuch")
 	run(t, "LVM", "nosuch", "stop").ok(t)
 }
