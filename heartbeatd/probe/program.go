@@ -31,7 +31,7 @@ var (
 
 // program runs a check program: a plain script, a monitor of Mon or a Nagios plugin.
 func (p *Prober) program(ctx context.Context, q Question) Result {
-	o, err := p.run(ctx, q, q.Check.Target, q.Check.Args)
+	o, err := p.run(ctx, q, resource.Question{Path: q.Check.Target, Args: q.Check.Args})
 	if err != nil {
 		return unstarted(q.Check.Target, err)
 	}

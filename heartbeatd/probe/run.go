@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -32,7 +33,7 @@ func (o outcome) reason() string { return cmp.Or(line(o.stdout), line(o.stderr))
 
 // run starts a program in a process group of its own and returns when the whole group has ended.
 // err says that there is no exit status: it could not be started, or ctx ended.
-func (p *Prober) run(ctx context.Context, q Question, path string, args []string) (outcome, error) {
+func (p *Prober) run(ctx context.Context, q Question, how resource.Question) (outcome, error) {
 	out, err := newCapture()
 	if err != nil {
 		return outcome{}, err
@@ -51,13 +52,17 @@ func (p *Prober) run(ctx context.Context, q Question, path string, args []string
 		if looks++; looks%systemctlLooks != 0 {
 			return
 		}
+		if how.HelpersOnly {
+			h.waitFor(ctx, len(children(pid)) > 0, "a program that "+q.Resource.Script+" calls does not answer")
+			return
+		}
 		if seen++; !runsSystemctl(pid, maxDepth) {
 			seen = 0
 		}
 		h.waitFor(ctx, seen > 1, systemctlHangs)
 	}
 	res := proc.Run(ctx, proc.Command{
-		Path: path, Args: args, Env: p.runner.MonitorEnviron(q.Timeout, q.Interval), Dir: "/", Script: true,
+		Path: how.Path, Args: how.Args, Env: p.runner.MonitorEnviron(q.Timeout, q.Interval), Dir: "/", Script: true,
 		Stdout: out.f, Stderr: remarks.f, Start: p.start, Watch: watch, WatchEvery: floodLook,
 		Grace: killGrace, AbandonAfter: proc.Never, KillLeftovers: true,
 	})

@@ -17,7 +17,7 @@ func (p *Prober) status(ctx context.Context, q Question) Result {
 	case how.Unit != "":
 		return p.unit(ctx, how.Unit, q.Timeout/2)
 	}
-	o, err := p.run(ctx, q, how.Path, how.Args)
+	o, err := p.run(ctx, q, how)
 	if err != nil {
 		return unstarted(how.Path, err)
 	}

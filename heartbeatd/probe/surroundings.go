@@ -95,9 +95,13 @@ func runsSystemctl(pid, depth int) bool {
 	if name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); string(name) == "systemctl\n" {
 		return true
 	}
-	children, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", pid))
-	return depth > 0 && slices.ContainsFunc(strings.Fields(string(children)), func(word string) bool {
+	return depth > 0 && slices.ContainsFunc(children(pid), func(word string) bool {
 		child, err := strconv.Atoi(word)
 		return err == nil && runsSystemctl(child, depth-1)
 	})
+}
+
+func children(pid int) []string {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", pid))
+	return strings.Fields(string(text))
 }

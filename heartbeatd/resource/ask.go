@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
 
@@ -29,6 +30,8 @@ type Question struct {
 	Path string
 	Args []string
 	Unit string // not empty: systemd knows
+	// HelpersOnly means that no program that the script calls checks the service, so one that hangs is no failure of the service.
+	HelpersOnly bool
 }
 
 // Question finds what a resource is asked by. The error wraps ErrNotFound.
@@ -37,7 +40,7 @@ func (r *Runner) Question(ctx context.Context, res Resource) (Question, error) {
 	if err != nil || t.unit != "" {
 		return Question{Unit: t.unit}, err
 	}
-	return Question{Path: t.path, Args: withOp(t.pre, "status")}, nil
+	return Question{Path: t.path, Args: withOp(t.pre, "status"), HelpersOnly: isShippedWith(t, catalog.HelpersOnly)}, nil
 }
 
 // Environ is the environment of a script that may take so long.
@@ -60,7 +63,7 @@ var stopWords = []string{"stopped", "dead", "inactive", "unused", "not active", 
 func Judge(out string, exit int) Word {
 	low := strings.ToLower(out)
 	switch {
-	case exit == statusUnknown && strings.Contains(low, "running") && !strings.Contains(low, "not running"): // such as "cannot determine status, may be running"
+	case undetermined(out, exit), exit == statusUnknown && strings.Contains(low, "running") && !strings.Contains(low, "not running"):
 		return Nothing
 	case Running(out):
 		return Runs

@@ -52,7 +52,11 @@ func (s *sequence) take(ctx context.Context, i int) (run Result, started bool) {
 // clearWay stops the running services after the storage at index i, unless that storage is already up. A service without
 // an answer gets the state suspect, and is asked again when its turn comes.
 func (s *sequence) clearWay(ctx context.Context, i int) Result {
-	storageIsUp := sync.OnceValue(func() bool { return s.stateNow(ctx, i) == up })
+	storageIsUp := sync.OnceValue(func() bool {
+		st := s.stateNow(ctx, i)
+		// In a group that may be running, a device without an answer is no reason to stop a service. Its mount is asked next.
+		return st == up || st == unknown && !s.fresh && s.resources[i].Spec().Kind != catalog.Mount
+	})
 	for later := len(s.resources) - 1; later > i; later-- {
 		if s.resources[later].Spec().Kind != catalog.Service {
 			continue

@@ -59,6 +59,13 @@ const (
 // statusUnknown is the exit status of a status run that has no answer (LSB).
 const statusUnknown = 4
 
+// Undetermined is what a status prints, before the reason in parentheses, if it cannot find out. It then exits with 4.
+const Undetermined = "cannot determine status, may be running"
+
+func undetermined(out string, exit int) bool {
+	return exit == statusUnknown && strings.Contains(out, Undetermined)
+}
+
 func (r *Runner) status(ctx context.Context, t target, env []string) (state, string, error) {
 	if t.unit != "" {
 		return r.unitState(ctx, t)
@@ -74,6 +81,8 @@ func (r *Runner) status(ctx context.Context, t target, env []string) (state, str
 	switch {
 	case res.Err != nil:
 		return unknown, out, fmt.Errorf("%s %s: %w", t.shown, strings.Join(p.args, " "), res.Err)
+	case undetermined(out, res.Exit):
+		return unknown, out, fmt.Errorf("%s %s: %s", t.shown, strings.Join(p.args, " "), strings.TrimSpace(out))
 	case Running(out):
 		return up, out, nil
 	case res.Exit == statusUnknown || res.Unfinished():

@@ -103,6 +103,21 @@ func TestStatusOutcomes(t *testing.T) {
 	}
 }
 
+func TestUnknownStatusDoesNotSkipTheStart(t *testing.T) {
+	e := newEnv(t, quick(Options{}))
+	e.script("drbddisk", `[ $1 = status ] || exit 0; echo "cannot determine status, may be running (Unknown)"; exit 4`)
+	e.script("db", `[ $1 = status ] && echo running`) // A stop would fail.
+	if running, _, err := e.r.Status(t.Context(), ParseWord("drbddisk")); running || err == nil {
+		t.Errorf("Status = %v, %v, want an error", running, err)
+	}
+	if res := e.r.TakeGroup(t.Context(), group("node1", "drbddisk", "db"), GroupOptions{}); !res.OK || res.Started != 1 {
+		t.Errorf("got %+v, want a start of the mirror, and no stop of the service", res)
+	}
+	if word := Judge("cannot determine status, may be running (drbdd is not running)", 4); word != Nothing {
+		t.Errorf("the monitor takes the reason for the answer: %v", word)
+	}
+}
+
 func TestUnitIsFoundByFile(t *testing.T) {
 	e := newEnv(t, Options{})
 	for _, f := range []string{"web.service", "vpn@.service"} {

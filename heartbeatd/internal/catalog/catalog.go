@@ -49,6 +49,7 @@ const (
 	Program                           // It is not a Service, but a daemon or a unit that might start at boot.
 	ExportsNFS                        // It serves the directories of /etc/exports.
 	Guest                             // It runs the libvirt guest whose files are in the directory that its argument names.
+	HelpersOnly                       // The status of our own script calls no program that checks a service.
 )
 
 // row describes scripts, and the units and OCF agents of the same names. Parameters have their OCF names.
@@ -78,15 +79,15 @@ const (
 const libvirtUnits = "libvirtd.service virtqemud.service virtlogd.service libvirt-guests.service virt-guest-shutdown.target"
 
 var rows = []row{
-	{names: "IPaddr IPaddr2", kind: VirtualIP, traits: TakesAddress, args: "ip", subject: "ip"},
-	{names: IPv6addr, kind: VirtualIP, traits: TakesAddress, args: "ipv6addr", subject: "ipv6addr"},
-	{names: "IPsrcaddr", kind: Route, traits: TakesAddress, args: "ipaddress", needsIP: "ipaddress", noDrill: hostRoutes},
+	{names: "IPaddr IPaddr2", kind: VirtualIP, traits: TakesAddress | HelpersOnly, args: "ip", subject: "ip"},
+	{names: IPv6addr, kind: VirtualIP, traits: TakesAddress | HelpersOnly, args: "ipv6addr", subject: "ipv6addr"},
+	{names: "IPsrcaddr", kind: Route, traits: TakesAddress | HelpersOnly, args: "ipaddress", needsIP: "ipaddress", noDrill: hostRoutes},
 	{names: "Route", kind: Route, needsIP: "source", noDrill: hostRoutes},
 
 	{names: DRBDDisk, kind: Mirror, traits: IdempotentStart, args: "drbd_resource", subject: "drbd_resource"},
 	{names: "drbdupper", kind: Mirror, traits: Stacked, args: "drbd_resource", subject: "drbd_resource", noDrill: hostDevices},
 	{names: "drbd", kind: BlockLayer, traits: ManagesDRBD, subject: "drbd_resource", noDrill: hostDevices},
-	{names: "LVM", kind: BlockLayer, traits: VolumeGroup, args: "volgrpname", subject: "volgrpname", provides: "/dev", noDrill: hostDevices},
+	{names: "LVM", kind: BlockLayer, traits: VolumeGroup | IdempotentStart, args: "volgrpname", subject: "volgrpname", provides: "/dev", noDrill: hostDevices},
 	{names: "LVM-activate", kind: BlockLayer, traits: VolumeGroup, subject: "vgname", provides: "/dev", noDrill: hostDevices},
 	{names: "Raid1", kind: BlockLayer, args: "raidconf raiddev", subject: "raiddev", provides: "/dev", noDrill: hostDevices},
 	{names: "mdraid", kind: BlockLayer, subject: "md_dev", provides: "/dev", noDrill: hostDevices},
@@ -95,15 +96,15 @@ var rows = []row{
 	{names: "ZFS", kind: BlockLayer, subject: "pool", provides: "/dev/zvol", noDrill: hostDevices},
 	{names: "LinuxSCSI ServeRAID ICP sfex sg_persist mpathpersist evms*", kind: BlockLayer, noDrill: hostDevices},
 	{names: "cryptdisks iscsi iscsid open-iscsi multipathd *.swap", kind: BlockLayer, traits: Program, noDrill: hostDevices},
-	{names: "Filesystem", kind: Mount, traits: IdempotentStart, args: "device directory fstype options"},
+	{names: "Filesystem", kind: Mount, traits: IdempotentStart | HelpersOnly, args: "device directory fstype options"},
 	{names: "*.mount *.automount", kind: Mount, noDrill: hostDevices},
 
-	{names: "Delay portblock", kind: Stateless},
+	{names: "Delay portblock", kind: Stateless, traits: HelpersOnly},
 	{names: "SendArp", kind: Stateless, args: "ip", needsIP: "ip"},
 	{names: "AudibleAlarm MailTo WakeOnLan WinPopup", kind: Stateless, noDrill: otherHosts},
 
 	{names: "Dummy ethmonitor symlink", traits: NoProgram},
-	{names: "apache", args: "configfile", subject: "configfile", unit: "apache2"},
+	{names: "apache", traits: HelpersOnly, args: "configfile", subject: "configfile", unit: "apache2"},
 	{names: "pgsql", subject: "pgdata", data: "pgdata", unit: "postgresql"},
 	{names: "mysql", subject: "datadir", data: "datadir"},
 	{names: "exportfs", data: "directory", noDrill: hostKernel},

@@ -125,7 +125,7 @@ func (a *agent) status(ctx context.Context, recurring bool) int {
 	containers, err := a.find(ctx, r)
 	live := slices.ContainsFunc(containers, container.live)
 	if err != nil && !live {
-		_, _ = fmt.Fprintln(a.stderr, oneLine(err))
+		a.note("%s (%s)", resource.Undetermined, oneLine(err))
 		return exitUnknown
 	}
 	reason := a.verdict(r, containers)

@@ -176,7 +176,7 @@ func (a *agent) status(ctx context.Context, recurring bool) int {
 	text, code, result := resource.PartlyActive, exitUnknown, exitFailed
 	switch {
 	case reason != nil:
-		_, _ = fmt.Fprintln(a.stderr, oneLine(reason))
+		a.note("%s (%s)", resource.Undetermined, oneLine(reason))
 		return exitUnknown
 	case !d.active():
 		text, code, result = "INFO:  Resource is stopped", exitStopped, exitStopped
