@@ -40,7 +40,7 @@ var agents = map[string]agent{
 	"portblock": {words("protocol", "portno", "action"), []string{"protocol", "portno", "action"}, nil},
 }
 
-var announcing = []string{"arp_interval", "arp_count", "arp_count_refresh", "arp_bg", "arp_sender", "run_arping", "send_arp_opts", "flush_routes", "noprefixroute", "nodad", "preferred_lft"}
+var announcing = []string{"arp_interval", "arp_count", "arp_count_refresh", "arp_bg", "arp_sender", "run_arping", "send_arp_opts", "flush_routes", "noprefixroute", "nodad"}
 
 // words are the values of parameters in this order. One in the middle must not be empty: it would vanish.
 func words(names ...string) func(Settings) []string {
@@ -144,6 +144,9 @@ func (w *writer) word(r *Resource) (string, bool) {
 	a, has := agents[r.Type]
 	var own []string
 	for _, p := range r.Params {
+		if p.Name == "preferred_lft" && p.Value == "0" {
+			continue // Our scripts do that for IPv6, and it has no effect on IPv4. Any other value needs the OCF agent.
+		}
 		has = has && (slices.Contains(a.says, p.Name) || slices.Contains(a.own, p.Name))
 		if slices.Contains(a.own, p.Name) {
 			own = append(own, p.Name)

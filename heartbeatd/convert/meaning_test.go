@@ -27,6 +27,8 @@ func TestPacemakerMeaning(t *testing.T) {
 		"endless restarts":      {source: web + " meta migration-threshold=5000\n", lost: "keeps trying on the same node"},
 		"only a deep check":     {source: web + " OCF_CHECK_LEVEL=10\n", has: "monitor nginx", lost: "only the basic check runs"},
 		"separate failover":     {source: web + "\nprimitive s lsb:s\n", has: "failover per-group"},
+		"preferred address":     {source: crmNodes + "primitive v IPaddr2 params ip=2001:db8:0:0:0:0:0:10 preferred_lft=forever\n", has: "::preferred_lft=forever"},
+		"deprecated address":    {source: crmNodes + "primitive v IPaddr2 params ip=2001:db8:0:0:0:0:0:10 preferred_lft=0\n", lacks: "no such parameter"},
 		"label in nic":          {source: crmNodes + "primitive v IPaddr2 params ip=192.0.2.10 nic=eth0:web\n", has: "192.0.2.10//eth0:web"},
 		"label without nic":     {source: crmNodes + "primitive v IPaddr2 params ip=192.0.2.10 iflabel=web\n", has: "::iflabel=web"},
 		"exclusive volumes":     {source: crmNodes + "primitive l LVM params volgrpname=vg exclusive=true\n", lost: "takes no lock"},

@@ -3,6 +3,7 @@ package addrscript
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"os"
@@ -199,6 +200,12 @@ func add(w ipaddr.Word, link netlink.Link) error {
 		// Without duplicate detection: the address must answer now, and its last owner is known
 		// to be gone.
 		a.Flags = unix.IFA_F_NODAD
+		// Without a preferred lifetime, it does not become the source of the node's own traffic.
+		forever := uint32(math.MaxUint32)
+		a.PreferedLft, a.ValidLft = 0, int(forever)
+		if a.ValidLft < 0 {
+			return errOdd // With 32 bits, the library cannot express this lifetime.
+		}
 	} else if w.Broadcast.IsValid() && w.Bits < 31 {
 		a.Broadcast = w.Broadcast.AsSlice()
 	}

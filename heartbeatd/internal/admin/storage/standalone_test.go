@@ -75,7 +75,7 @@ func TestUnitsOfAStandaloneGroup(t *testing.T) {
 ExecStart=sh -c 'mountpoint -q "$$2" || mount "$$@"' sh "/m/srv" "/srv" "-t" "none" "-o" "bind"` +
 			"\nExecStart=ip address replace 192.0.2.10/24 dev eth0\nExecStopPost=-ip address del 192.0.2.10/24 dev eth0\n",
 		"postgresql@.service.d/standalone.conf": "After=standalone-db.service\n",
-		"standalone-db-4.service": `ExecStart=ip address replace 2001:db8::1/64 dev eth0 nodad
+		"standalone-db-4.service": `ExecStart=ip address replace 2001:db8::1/64 dev eth0 nodad preferred_lft 0
 ExecStopPost=-ip address del 2001:db8::1/64 dev eth0
 ExecStart="/etc/init.d/Own" "50%%" start
 ExecStop="/etc/init.d/Own" "50%%" stop

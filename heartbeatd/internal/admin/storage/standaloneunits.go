@@ -131,7 +131,7 @@ func (s Site) unit(name, previous string, parts []Part) (UnitFile, error) {
 				return file, fmt.Errorf("no interface has the address %s", p.Address)
 			}
 			if p.Address.Is6() {
-				add("ExecStart=ip address replace %s nodad", place)
+				add("ExecStart=ip address replace %s nodad preferred_lft 0", place)
 			} else {
 				add("ExecStart=ip address replace %s", place)
 			}
