@@ -130,3 +130,17 @@ func TestBrokenAgents(t *testing.T) {
 	runEnv(t, []string{"OCF_ROOT=" + agents}, "OCF", "Gone", "x", "stop").ok(t)
 	run(t, "OCF", "Gone", "x", "stop").ok(t)
 }
+
+func TestServiceCheckWithBrokenSystemctl(t *testing.T) {
+	ownPrograms(t, "hb_service")
+	command(t, "mkdir", "-p", "/run/systemd/system")
+	defer os.Remove("/run/systemd/system")
+	for fault, body := range helperFaults {
+		t.Run(fault, func(t *testing.T) {
+			tool(t, "systemctl", body)
+			if out, _ := execOut("/run/bin/hb_service", "check", "nginx"); !strings.Contains(out, "cannot be checked") {
+				t.Errorf("got %q, want an unknown health", out)
+			}
+		})
+	}
+}
