@@ -5,12 +5,13 @@ import (
 	"net/netip"
 	"path"
 	"strconv"
+	"strings"
 )
 
 // This file is the directive proofs_exclude of haext.cf.
 
 func parseProofsExclude(e *Ext, _, rest token, at func(token) Pos) (args []string, fs Findings) {
-	const remedy = `write a port, a virtual IP, ADDRESS:PORT, [IPV6-ADDRESS]:PORT, an absolute path, or "failover"`
+	const remedy = `write a port, a virtual IP, ADDRESS:PORT, [IPV6-ADDRESS]:PORT, an absolute path, bond:INTERFACE, or "failover"`
 	for _, w := range words(rest.text, " \t", rest.col) {
 		word, ok := canonicalExclusion(w.text)
 		if !ok {
@@ -38,6 +39,9 @@ func canonicalExclusion(word string) (string, bool) {
 	}
 	if prefix, err := netip.ParsePrefix(word); err == nil { // This is how haresources has a virtual IP.
 		return prefix.Addr().String(), true
+	}
+	if name, ok := strings.CutPrefix(word, "bond:"); ok {
+		return word, name != ""
 	}
 	return path.Clean(word), path.IsAbs(word) || word == "failover"
 }

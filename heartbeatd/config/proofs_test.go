@@ -8,11 +8,11 @@ import (
 )
 
 func TestProofsExclude(t *testing.T) {
-	e, found := config.ParseExt(config.ExtName, []byte("proofs yes\nproofs_exclude 080 192.0.2.10/24 [2001:DB8:0::1]:443\nproofs_exclude /srv//a/ failover\n"))
-	if got := fmt.Sprint(e.Proofs, e.ProofsExclude); found.Refused() || got != "true [80 192.0.2.10 [2001:db8::1]:443 /srv/a failover]" {
+	e, found := config.ParseExt(config.ExtName, []byte("proofs yes\nproofs_exclude 080 192.0.2.10/24 [2001:DB8:0::1]:443\nproofs_exclude /srv//a/ bond:eth0 failover\n"))
+	if got := fmt.Sprint(e.Proofs, e.ProofsExclude); found.Refused() || got != "true [80 192.0.2.10 [2001:db8::1]:443 /srv/a bond:eth0 failover]" {
 		t.Errorf("got %s and %v", got, found)
 	}
-	for _, bad := range []string{"", "0", "65536", "http", "srv/a", "192.0.2.10:0"} {
+	for _, bad := range []string{"", "0", "65536", "http", "bond:", "srv/a", "192.0.2.10:0"} {
 		if _, found := config.ParseExt(config.ExtName, []byte("proofs_exclude "+bad)); !found.Refused() {
 			t.Errorf("%q is accepted", bad)
 		}

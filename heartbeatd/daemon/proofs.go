@@ -37,6 +37,9 @@ func (d *Daemon) startProofs() {
 		})
 	}
 	d.proofs = proofs{host: evidence.New(plan, d.groups, d.runner, d.starter.Start), tracker: proof.Tracker{Plan: plan}, running: map[*proof.Probe]context.CancelFunc{}}
+	if node := d.conf.HA.Node; plan.Enabled {
+		d.spawn(func() { d.watchBonds(node, plan.Exclude) })
+	}
 }
 
 // viewProofs starts the probes that are due, and puts the proofs into a View.

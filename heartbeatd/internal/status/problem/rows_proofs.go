@@ -56,6 +56,12 @@ var proofs = []Row{
 		Manual: "A program that does not belong to the group listens on one of its ports, on all addresses of the standby.",
 	},
 	{
+		Kind: "bond_port_dead", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "the-client-link-is-down",
+		Next: []Step{{Text: "Repair the cable or the switch port. To see the link, run on {node}", Command: "ip -d link show {subject}", On: "{node}"},
+			{Text: `If the port is unused on purpose, add "proofs_exclude bond:{subject}" to haext.cf instead`}},
+		Manual: "A bond still works, but one of its ports has no link.",
+	},
+	{
 		Kind: "storage_almost_full", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "the-mirror-is-full",
 		Next:   []Step{findLarge, growMirror},
 		Manual: "A file system of a group has used 90% of its blocks or inodes.",
