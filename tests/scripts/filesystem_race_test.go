@@ -45,7 +45,7 @@ func expectFree(t *testing.T, device string) {
 	if err != nil {
 		t.Fatalf("the device is not free after the stop: %v", err)
 	}
-	f.Close()
+	_ = f.Close()
 }
 
 func TestFilesystemWithEverNewUsers(t *testing.T) {
@@ -117,13 +117,13 @@ func TestFilesystemThatStaysMountedOutOfSight(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer namespace.Close()
+	defer func() { _ = namespace.Close() }()
 	command(t, "sh", "-c", "kill -KILL "+read(handle))
 	for range 2 {
 		runEnv(t, []string{"HA_FS_ROUNDS=0"}, "Filesystem", dev, dir, "ext4", "stop").fails(t, "is still in use")
 		run(t, "Filesystem", dev, dir, "ext4", "status").fails(t, "may be running")
 	}
-	namespace.Close()
+	_ = namespace.Close()
 	run(t, "Filesystem", dev, dir, "ext4", "stop").ok(t)
 	expectFree(t, dev)
 }

@@ -18,6 +18,7 @@ func execOut(args ...string) (string, error) {
 }
 
 func TestMailTo(t *testing.T) {
+	called() // Forget the calls of earlier tests.
 	tool(t, "mail", `cat >>/run/mailed`)
 	cycle(t, nil, "MailTo", "root,ops@example.org", "Web")
 	testkit.Eventually(t, "a notice of each kind", func() bool {

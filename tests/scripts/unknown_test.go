@@ -93,7 +93,7 @@ func askMonitor(t *testing.T, env []string, res resource.Resource) probe.Result 
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer runner.Close()
+	defer func() { _ = runner.Close() }()
 	return probe.New(runner, nil).Ask(t.Context(), probe.Question{Resource: res, Turn: probe.NewTurn(), Timeout: time.Second, Interval: time.Second})
 }
 
@@ -106,7 +106,7 @@ func TestBrokenAgents(t *testing.T) {
 	run(t, "Compose", project, "start").ok(t)
 	const guest = "/run/resource-agents/VirtualMachine-web.xml"
 	put(t, guest, "")
-	defer os.Remove(guest)
+	defer func() { _ = os.Remove(guest) }()
 	agents := t.TempDir()
 	command(t, "install", "-D", "/bin/true", agents+"/resource.d/heartbeat/Gone")
 	runEnv(t, []string{"OCF_ROOT=" + agents}, "OCF", "Gone", "x", "start").ok(t)
@@ -134,7 +134,7 @@ func TestBrokenAgents(t *testing.T) {
 func TestServiceCheckWithBrokenSystemctl(t *testing.T) {
 	ownPrograms(t, "hb_service")
 	command(t, "mkdir", "-p", "/run/systemd/system")
-	defer os.Remove("/run/systemd/system")
+	defer func() { _ = os.Remove("/run/systemd/system") }()
 	for fault, body := range helperFaults {
 		t.Run(fault, func(t *testing.T) {
 			tool(t, "systemctl", body)
