@@ -49,7 +49,7 @@ type command struct {
 	options []setupOption
 	// secretOptions: the help does not tell of them.
 	secretOptions bool
-	// needPeer: there must be one peer. checkIP: it warns if our address is not configured here.
+	// needPeer: there must be one peer. checkIP: see badAddresses.
 	needPeer, checkIP bool
 	// worse: the command goes on after a volume that failed, and this is the result of two.
 	worse func(a, b int) int

@@ -41,7 +41,7 @@ var differences = []difference{
 	{regexp.MustCompile(`one-host.conf \$ (-d )?(up|adjust) `), "a resource with one host is set up without a connection"},
 	{regexp.MustCompile(`adjust: one host`), "a connection that works is not cut when the new one cannot be made, because its peer is not known"},
 	{regexp.MustCompile(`\$ (-d |help )?split-brain( all| r\d)?$`), "split-brain with the name of a resource tells people of a split brain; the handler is called with minor-N, as the kernel module does"},
-	{regexp.MustCompile(`conf/address.conf \$ (up|adjust|connect|net-options|wait-connect|invalidate-remote|resize|verify) `), "a missing address is only a warning"},
+	{regexp.MustCompile(`conf/address.conf \$ (up|adjust|connect|net-options) `), "a missing address is only a warning"},
 	{regexp.MustCompile(`-v -v -v`), "what three -v tell is about all that was compared"},
 	{regexp.MustCompile(`adjust r0 r0`), "the second time a resource is named its options are the same"},
 	{regexp.MustCompile(`adjust: (detach|del-minor) fails .* adjust-with-progress`), "a resource that is skipped is not disconnected either: its connect would be skipped, too"},

@@ -111,7 +111,12 @@ func (t *tool) targets() (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		_, _ = fmt.Fprint(t.err, t.badAddresses(x.res))
+		if bad := t.badAddresses(x.res); bad != "" {
+			_, _ = fmt.Fprint(t.err, bad)
+			if t.cmd.all == nil && !t.cmd.needPeer { // A dump of one resource shows it all the same.
+				return 0, exitInvalid
+			}
+		}
 		code, err := t.one(x)
 		if worst = max(worst, code); err != nil || code >= int(exitExec) {
 			return worst, err
@@ -142,7 +147,7 @@ func (t *tool) allResources() (int, error) {
 		bad += t.badAddresses(r)
 	}
 	_, _ = fmt.Fprint(t.err, bad)
-	if bad != "" && t.cmd.all != nil { // A dump is how a file is checked.
+	if bad != "" && !t.cmd.needPeer {
 		return 0, exitInvalid
 	}
 	if t.cmd.all != nil {
@@ -186,8 +191,8 @@ func (t *tool) nothingHere() (int, error) {
 }
 
 // badAddresses complains about an address of ours that is not configured here,
-// if the command needs it. Nothing is done in a dry run. Unlike DRBD's, the command
-// continues, because the address of a link without carrier comes later.
+// if the command needs it. Nothing is done in a dry run. Unlike DRBD's, a command that sets up
+// the connection continues, because the address of a link without carrier comes later.
 func (t *tool) badAddresses(r *config.Resource) string {
 	if !t.cmd.checkIP || t.dry {
 		return ""
