@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // This file applies arbiter.Copy.Cedes. Without it, a preferred node with a stale copy would hold a group that only its
@@ -24,8 +26,13 @@ func (n *Node) cededMirror(g int) *copies.Mirror {
 // awaitsCopyReport reports whether the next status of the peer or the first one of DRBD may show that a copy of group g is stale.
 func (n *Node) awaitsCopyReport(g int) bool {
 	return slices.ContainsFunc(n.tracked(), func(m *copies.Mirror) bool {
-		unplaced := m.Record.Bars() && !n.copies.Observed() // It may belong to any group.
-		return (unplaced || m.Uninformed() && m.Group == n.cfg.Groups[g].Key) && n.other().stays() && n.other().ours
+		// Only a peer that has noticed the lack of its disk can tell whether that disk was ahead.
+		uncompared := !m.Primary && m.Peer.Lead == arbiter.LeadUnknown && n.copies.PeerTracks() &&
+			slices.ContainsFunc(n.mirrors.OfResource(m.Name), func(v mirror.MirrorView) bool {
+				return v.Connected() && v.Disk == "UpToDate" && v.PeerDisk == "Diskless"
+			})
+		unplaced := !n.copies.Observed() // It may belong to any group.
+		return (unplaced || (m.Uninformed() || uncompared) && m.Group == n.cfg.Groups[g].Key) && n.other().stays() && n.other().ours
 	})
 }
 

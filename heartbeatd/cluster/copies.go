@@ -54,12 +54,14 @@ func (n *Node) lease() time.Duration {
 }
 
 func (n *Node) observeCopies() {
-	n.copies.Observe(n.now, n.mirrors)
 	if n.partner() != nil && n.cfg.Quorum.Mind.Takes() { // The last incarnation has continued alone.
-		for _, m := range n.tracked() {
-			m.ResumeClaim(n.now)
+		for _, v := range n.mirrors {
+			if name := v.Resource(); !v.Primary && n.mirrors.OfResource(name).Diskless() {
+				n.copies.Mirror(name).ResumeClaim(n.now, n.cfg.Copies[name])
+			}
 		}
 	}
+	n.copies.Observe(n.now, n.mirrors)
 }
 
 func (n *Node) reportCopies(status *message.Message) {

@@ -62,6 +62,7 @@ type (
 		Failed []int
 		Parts  []Part
 		Stuck  []int // Acquire: those of Failed that could not be stopped again either, and may still run
+		Faulty []int // Acquire: In these groups of Failed, the resource that failed is no mirror, virtual IP or route.
 		Absent []int // Adapt: These resources of the group do not run because a start has failed.
 		Reason string
 		Exit   int // of the first script that failed

@@ -20,9 +20,9 @@ func (n *Node) noteStarts(j *job, ev JobDone) {
 		switch inPart := n.services.InPart(g); {
 		case j.kind == Acquire && (slices.Contains(ev.Failed, g) || inPart):
 			n.failedOps.StartFailed(n.now, g, ev.Reason)
-			n.here[g].lackedPrecondition = !inPart && n.lacksPrecondition(g)
+			n.here[g].lack = n.lackAt(g, ev)
 		case j.kind == Acquire, n.here[g].state == GroupRunning && !inPart:
-			n.here[g].lackedPrecondition = false
+			n.here[g].lack = noLack
 			n.failedOps.Started(g)
 		}
 	}

@@ -24,8 +24,8 @@ type groupHere struct {
 	completingSince time.Time     // The last start of absent resources began at this time.
 	retry           backoff       // This delays the next start after a failed one.
 
-	evacuation         evacuation
-	lackedPrecondition bool // The last start failed while a disk or a network was missing (precondition.go).
+	evacuation evacuation
+	lack       lack
 }
 
 // backoff spaces the repetitions of a start that keeps failing.

@@ -11,6 +11,25 @@ import (
 // node forgets the failure, and starts the group if it runs nowhere. Otherwise the order of a boot would decide whether the
 // service needs an operator.
 
+// lack says how a missing disk or network relates to the last failed start of a group.
+type lack uint8
+
+const (
+	noLack        lack = iota
+	lackWasCause       // The mirror or the address has failed.
+	lackCoincided      // Another resource has failed, so only a new start can clear the failure.
+)
+
+func (n *Node) lackAt(g int, failed JobDone) lack {
+	switch {
+	case n.services.InPart(g) || !n.lacksPrecondition(g):
+		return noLack
+	case slices.Contains(failed.Faulty, g):
+		return lackCoincided
+	}
+	return lackWasCause
+}
+
 // lacksPrecondition reports whether a mirror of group g has no current data, or one of its virtual IPs has no network.
 func (n *Node) lacksPrecondition(g int) bool {
 	return n.carriers.Lacks(n.self.index, g) || slices.ContainsFunc(n.mirrors, func(m mirror.MirrorView) bool {
@@ -21,12 +40,15 @@ func (n *Node) lacksPrecondition(g int) bool {
 func (n *Node) preconditionTimers() {
 	for g := range n.here {
 		h := &n.here[g]
-		if !h.lackedPrecondition || n.lacksPrecondition(g) || n.jobs.about(g) || n.jobs.gate.refuses() {
+		if h.lack == noLack || n.lacksPrecondition(g) || n.jobs.about(g) || n.jobs.gate.refuses() {
+			continue
+		}
+		if h.lack == lackCoincided && slices.ContainsFunc(n.peers, func(p *peer) bool { return p != n.self && p.stays() && n.runsThere(p, g) }) {
 			continue
 		}
 		if done := n.policy.startAgain(g); done {
 			n.log(Info, "the disk or network that group %s lacked on %s has arrived: its failed start is cleared", n.cfg.Groups[g].Label(), n.cfg.Node)
-			h.lackedPrecondition = false
+			h.lack = noLack
 			n.failedOps.Started(g)
 			n.services.ForgetFailedStart(g)
 		}

@@ -97,10 +97,11 @@ func (c *Copy) MissesNewerDisk() bool {
 	return c.Diskless && !c.Primary && c.Lead != Level && (c.Lead == Ahead || c.Peer.Barred || c.HeardAt.IsZero())
 }
 
-// ResumeClaim is called if the last incarnation had the right to continue alone. A disk would show whether it has
-// written alone. Without one, the node must assume so.
-func (c *Copy) ResumeClaim(now time.Time) {
-	if c.Diskless && !c.Primary && c.Lead == LeadUnknown && !c.Record.Bars() {
+// ResumeClaim is called before Observe for a Secondary without a disk, if the last incarnation had the right to continue
+// alone. The node must assume that it has. The record from before the boot decides, because the peer claims the lead as
+// soon as it sees that the disk is missing.
+func (c *Copy) ResumeClaim(now time.Time, stored Record) {
+	if c.Lead == LeadUnknown && !stored.Bars() && c.Record != Reverted {
 		c.Claim(now)
 	}
 }

@@ -129,6 +129,9 @@ func (j *job) moveGroups(ctx context.Context) {
 			j.done.Parts = append(j.done.Parts, cluster.Part{Group: i, From: res.Part})
 		} else if !res.OK {
 			j.done.Failed = append(j.done.Failed, i)
+			if kind := res.Failed.Spec().Kind; j.run.Kind == cluster.Acquire && kind != catalog.Mirror && kind != catalog.VirtualIP && kind != catalog.Route {
+				j.done.Faulty = append(j.done.Faulty, i)
+			}
 		}
 		if j.run.Kind == cluster.Acquire && res.StopFailed {
 			j.done.Stuck = append(j.done.Stuck, i)
