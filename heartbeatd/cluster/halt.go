@@ -102,7 +102,7 @@ func (s *shutdown) evidence() arbiter.Stop {
 	e := arbiter.Stop{
 		Quorum: n.quorum.evidence(), Now: n.now, Begin: s.stopBegin(), Limit: s.stopLimit(), Keepalive: n.cfg.Keepalive,
 		Stopping: s.phase != running, Pause: n.pause.stage, CanPause: n.canPause(), Busy: n.tooBusyToPause(),
-		Blocking: !n.pause.connectedAt.IsZero() && n.due(n.pause.connectedAt.Add(n.cfg.Deadtime)),
+		Blocking: n.blocksPeer(),
 	}
 	if p := n.partner(); p != nil {
 		e.PeerDead, e.Agreed = !p.vote.deadAt.IsZero(), n.witness.Agreed()

@@ -36,6 +36,7 @@ type pause struct {
 	reason      string
 	failedAt    time.Time // The last pause failed at this time.
 	connectedAt time.Time // A mirror has been connected since this time.
+	takeoverBy  time.Time // A peer that was running and has won the vote is Primary by this time.
 }
 
 // canPause returns arbiter.Stop.CanPause.
@@ -52,6 +53,16 @@ func (n *Node) tooBusyToPause() bool {
 	return len(n.jobs.running) > 0 || slices.ContainsFunc(n.here, func(h groupHere) bool { return h.state.runs() && h.state != GroupRunning })
 }
 
+// blocksPeer returns arbiter.Stop.Blocking. A mirror that connects late is probably that of a booting peer, whose daemon
+// starts after its DRBD.
+func (n *Node) blocksPeer() bool {
+	wait := n.cfg.Deadtime
+	if n.pause.connectedAt.After(n.pause.takeoverBy) {
+		wait = max(wait, n.cfg.Initdead)
+	}
+	return !n.pause.connectedAt.IsZero() && n.due(n.pause.connectedAt.Add(wait))
+}
+
 // acceptsWrites reports whether a process outside the paused groups could still change the mirror.
 func acceptsWrites(m mirror.MirrorView) bool {
 	return !m.AwaitsFencing() && (m.Connected() || !arbiter.NoCopy(m.Disk))
@@ -62,6 +73,7 @@ func (n *Node) beginPause(why arbiter.Reason) {
 	reason := why.On(n.cfg.Node).About(n.others[0].name)
 	groups := n.runningGroups()
 	n.pause = pause{stage: arbiter.Pausing, reason: reason, job: &job{kind: Restore, groups: groups, alone: true}}
+	n.pause.takeoverBy = n.shutdown.stopLimit().Add(n.cfg.Deadtime)
 	n.pause.noteMirrors(n.now, facts{n}.MirrorConnected())
 	n.jobs.begin(n.pause.job)
 	n.services.JobBegins(groups)

@@ -37,7 +37,7 @@ type Stop struct {
 	// Confirmed says that the peer has heard the present State. Otherwise a delayed message with an earlier Out could
 	// let the peer take part again after a failover, and this node would never learn that it has lost.
 	Confirmed bool
-	Blocking  bool // A mirror has been connected again for deadtime, so the peer cannot be promoted.
+	Blocking  bool // A mirror has been connected again for a while, so the peer cannot be promoted.
 }
 
 // StopVerdict is what such a node must do.
