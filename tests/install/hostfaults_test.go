@@ -46,6 +46,7 @@ func TestRecipeHostFaults(t *testing.T) {
 	b.Await(t, "no interface has the replication address 198.51.100.12", "hb", "status", "--json")
 	b.Must(t, "mv", "/dev/late", "/dev/sdb")
 	b.Await(t, "alone", "su", "-", "postgres", "-c", "psql -l")
+	f.expect("serv-b", "hb apply -y --without=serv-a", 0, "")
 	noError(t, a.PowerOn())
 	f.expect("serv-b", "timeout 90 hb status --wait", 0, "OK")
 }

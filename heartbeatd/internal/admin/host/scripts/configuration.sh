@@ -76,7 +76,7 @@ in_use() {
 	ss -Hltun | while read -r _ _ _ _ address _; do echo "listener $address"; done
 	command -v drbdadm >/dev/null || return 0
 	running=$(timeout 20 drbdsetup show all | sed -n 's/^resource "\{0,1\}\([^ "]*\).*/\1/p')
-	[ -z "$running" ] || drbdadm dump >/dev/null || echo 'unadjusted ?'
+	[ -z "$running" ] || drbdadm -d dump >/dev/null || echo 'unadjusted ?' # With -d, the address may be missing.
 	for r in $running; do
 		echo "up $r"
 		! timeout 20 drbdadm -d adjust "$r" | grep -qvE ' (connect|attach|apply-al)( |$)' || echo "unadjusted $r"
