@@ -82,7 +82,7 @@ func newResource(s *Server, name string, o replica.ResourceOptions) (*resource, 
 		return nil, fmt.Errorf("cannot allocate the buffers of resource %s: %w", name, err)
 	}
 	cfg := replica.Config{Name: name, Options: o, StrictOrder: s.set.Strict, RecordFailures: s.set.StateDir != "", EvictAfter: s.set.EvictAfter}
-	cfg.ScrubEvery = s.scrubEvery(name)
+	cfg.ScrubEvery, cfg.RetireAfter = s.scrubEvery(name), s.set.RetireAfter
 	r.loop = newLoop(r, replica.New(cfg, binary.LittleEndian.Uint64(seed[:])))
 	r.bufs = payloads{post: r.loop.post, m: map[replica.Buf]*payload{}}
 	r.loop.call(func(c *replica.Resource) { r.view = c.View() })

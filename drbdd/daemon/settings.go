@@ -36,7 +36,8 @@ type Settings struct {
 	Features wire.Feature
 	Strict   bool // order of writes on the peer, see replica.Config
 
-	EvictAfter time.Duration // see replica.Config
+	EvictAfter  time.Duration // see replica.Config
+	RetireAfter time.Duration // see replica.Config
 
 	TLSCertificate, TLSKey, TLSTrust string // PEM files for tls yes; all or none
 
@@ -51,7 +52,7 @@ func DefaultSettings() Settings {
 	return Settings{
 		Socket: "/run/drbdd/ctl", RunDir: "/run/drbdd", StateDir: lastknown.Dir, ProcFile: "/run/drbd/proc", DevDir: "/dev",
 		Helper: "/sbin/drbdadm", FrontEnd: "auto", Style: status.Style84, Facility: "kern", Buffers: 16 << 20, MLock: true, Poll: 250 * time.Microsecond,
-		Features: wire.AllFeatures,
+		Features: wire.AllFeatures, RetireAfter: 10 * time.Minute,
 	}
 }
 
@@ -137,6 +138,14 @@ var settingTable = []setting{
 			return fmt.Errorf("%q is not a valid write-order; write flush or strict", v)
 		}
 		s.Strict = v == "strict"
+		return nil
+	}},
+	{"al-retire-after", func(s *Settings, v string) error {
+		n, err := strconv.Atoi(v)
+		if err != nil || n < 0 || n > 604800 {
+			return fmt.Errorf("%q is not a number of seconds from 0 to 604800", v)
+		}
+		s.RetireAfter = time.Duration(n) * time.Second
 		return nil
 	}},
 	{"evict-after", func(s *Settings, v string) error {

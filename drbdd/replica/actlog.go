@@ -8,8 +8,9 @@ import (
 // activityLog connects package actlog, which decides which extents are hot, to the disk and its metadata queue.
 type activityLog struct {
 	actlog.Log
-	b   *backing
-	off bool // al-updates no: nothing is logged
+	b     *backing
+	off   bool   // al-updates no: nothing is logged
+	aging *timer // It is nil while the log is empty.
 }
 
 // openActivityLog starts with an empty log. The room in the metadata limits al-extents, as it does in the kernel.
@@ -110,4 +111,17 @@ func (t *alTransaction) done() {
 		return
 	}
 	t.Commit()
+	t.b.al.keepAging()
+}
+
+func (al *activityLog) keepAging() {
+	r := al.b.v.r
+	if al.aging != nil || r.retireAfter == 0 || al.Empty() {
+		return
+	}
+	al.aging = r.after(r.retireAfter/actlog.RetireRounds, al.b.scope().do(func() {
+		al.aging = nil
+		al.Age()
+		al.keepAging()
+	}))
 }

@@ -147,6 +147,8 @@ type Config struct {
 	RecordFailures bool
 	// EvictAfter is how long a slow peer may delay the applications: see evict.go. With 0, nothing is evicted or readmitted.
 	EvictAfter time.Duration
+	// RetireAfter is how long an extent stays in the activity log after its last write. With 0, it stays until its slot is needed.
+	RetireAfter time.Duration
 	// ScrubEvery is the time from the start of one scrub to the start of the next. With 0, this node schedules none.
 	ScrubEvery time.Duration
 }

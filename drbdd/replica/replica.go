@@ -62,6 +62,8 @@ type Resource struct {
 	dialing                bool // the peer is looked for as soon as the disks are settled
 	changes                uint64
 	onStandAlone           []func() // commands that wait for it
+
+	retireAfter time.Duration // see Config
 }
 
 // New makes a resource without volumes. The seed feeds its random numbers
@@ -73,6 +75,7 @@ func New(cfg Config, seed uint64) *Resource {
 		helpers: map[uint64]func(int){}, sent: map[uint64]func(){},
 	}
 	r.records, r.evict = cfg.RecordFailures, eviction{r: r, limit: cfg.EvictAfter}
+	r.retireAfter = cfg.RetireAfter
 	if cfg.EvictAfter > 0 {
 		r.after(0, r.evict.sample)
 	}

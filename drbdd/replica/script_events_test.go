@@ -112,6 +112,9 @@ func (s *script) command(name string, a *args) replica.Verb {
 func (s *script) startNode(a *args, super *metadata.Superblock) {
 	// By default every write ends an epoch, so that a case can count the barriers.
 	config := replica.Config{Name: "r0", StrictOrder: !a.flag("long-epochs"), RecordFailures: a.flag("records")}
+	if a.flag("retires") {
+		config.RetireAfter = 10 * time.Minute
+	}
 	if a.flag("evicts") {
 		config.RecordFailures, config.EvictAfter = true, 6*time.Second
 	}

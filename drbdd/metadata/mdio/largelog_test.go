@@ -12,8 +12,8 @@ import (
 const largeDisk = 300 << 30 // has more extents than the largest log
 
 // crashWithFullLog leaves on dev what a Primary does that crashes with 65534 hot extents, after its ring has wrapped.
-// With restart, the log has been begun again just before, as after a resize.
-func crashWithFullLog(t *testing.T, dev mdio.Device, ring metadata.Ring, restart bool) *mdio.Store {
+// With restart, the log has been begun again just before, as after a resize. So many extents have retired.
+func crashWithFullLog(t *testing.T, dev mdio.Device, ring metadata.Ring, restart bool, retired int) *mdio.Store {
 	t.Helper()
 	check := func(err error) {
 		t.Helper()
@@ -35,6 +35,9 @@ func crashWithFullLog(t *testing.T, dev mdio.Device, ring metadata.Ring, restart
 		}
 		check(s.WriteTransaction(log.Next(nil, updates)))
 	}
+	for slot := range retired {
+		check(s.WriteTransaction(log.Next(nil, []metadata.SlotUpdate{{Slot: uint16(slot * 300), Extent: metadata.ALFree}})))
+	}
 	if restart {
 		check(s.InitLog())
 		for _, b := range log.Restart() {
@@ -51,7 +54,7 @@ func crashWithFullLog(t *testing.T, dev mdio.Device, ring metadata.Ring, restart
 // The resource cannot start before the log is applied, so that must not take one write for each block of the bitmap.
 func TestLargestLogIsAppliedWithFewWrites(t *testing.T) {
 	dev := newDev(t, largeDisk)
-	s := crashWithFullLog(t, dev, metadata.Ring{Stripes: 1, Stripe4k: 128}, false)
+	s := crashWithFullLog(t, dev, metadata.Ring{Stripes: 1, Stripe4k: 128}, false, 0)
 	dev.writes, dev.syncs = 0, 0
 	a, err := s.ApplyAL()
 	if err != nil || a.Marked != metadata.ALMaxSlots*metadata.ExtentBits {
@@ -68,10 +71,10 @@ func TestRealApplyLargestLog(t *testing.T) {
 	needReal(t)
 	for i, ring := range []metadata.Ring{{Stripes: 1, Stripe4k: 73}, {Stripes: 1, Stripe4k: 128}, {Stripes: 5, Stripe4k: 16}} {
 		ours, theirs := newFile(t, "ours", largeDisk), newFile(t, "theirs", largeDisk)
-		s := crashWithFullLog(t, ours, ring, i == 1)
-		crashWithFullLog(t, theirs, ring, i == 1)
+		s := crashWithFullLog(t, ours, ring, i == 1, 100*i)
+		crashWithFullLog(t, theirs, ring, i == 1, 100*i)
 		a, err := s.ApplyAL()
-		if err != nil || len(a.Replay.Extents) != metadata.ALMaxSlots {
+		if err != nil || len(a.Replay.Extents) != metadata.ALMaxSlots-100*i {
 			t.Fatalf("%+v: %d extents, error %v", ring, len(a.Replay.Extents), err)
 		}
 		if _, text, rc := real(t, "-", "v08", theirs.Name(), "internal", "apply-al"); rc != 0 || text != a.Text() {

@@ -93,6 +93,7 @@ func (m *mutant) Step(now time.Time, ev replica.Event) (out []replica.Action) {
 var Mutations = []Mutation{
 	{"acknowledge before the peer's write", "D1 D2 D3 D6 contract", ackEarly},
 	{"forget the activity log", "D3", forgetLog},
+	{"an extent retires too early", "D3", retireEarly},
 	{"the peer skips the flush of a barrier", "D3 D4", skipBarrier},
 	{"a bitmap that is written without its last set bits", "D3", loseBits},
 	{"wrong row of the UUID table: equal data", "D1 D2 D3 D4 D6", rowEqual},
@@ -202,6 +203,19 @@ func forgetLog(m *mutant) {
 		}
 		x.Writes = kept
 		out(x)
+	}
+}
+
+// retireEarly lets a transaction that frees a slot free its neighbour too.
+func retireEarly(m *mutant) {
+	m.action = func(a replica.Action, out func(replica.Action), _ func(replica.Event)) {
+		if x, ok := a.(replica.Meta); ok && len(x.Writes) == 1 {
+			if t, err := metadata.ParseTransaction(x.Writes[0].Data); err == nil && len(t.Updates) == 1 && t.Updates[0].Extent == metadata.ALFree {
+				t.Updates = append(t.Updates, metadata.SlotUpdate{Slot: t.Updates[0].Slot ^ 1, Extent: metadata.ALFree})
+				x.Writes[0].Data = t.Append(nil)
+			}
+		}
+		out(a)
 	}
 }
 

@@ -25,6 +25,9 @@ func (n *node) start() {
 	n.viewGood, n.ready = false, false
 	n.busy, n.forcing = 0, 0
 	cfg := replica.Config{Name: "r0", Options: w.p.res, StrictOrder: w.strict}
+	if n := w.seed % 7; n > 3 {
+		cfg.RetireAfter = [...]time.Duration{200 * time.Millisecond, time.Second, 5 * time.Second}[n-4]
+	}
 	if w.media != nil {
 		cfg.ScrubEvery = w.media.scrubEvery[n.i]
 	}

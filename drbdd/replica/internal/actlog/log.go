@@ -2,12 +2,12 @@
 // without a metadata update (drbd-metadata 5). It is pure, and knows nothing of the disk or the peer.
 //
 // A write holds its extents until both nodes have it on stable storage, or the bitmap marks it. An extent that no write
-// holds is idle. It stays hot until its slot is needed, and the one that has been idle for the longest time goes first.
+// holds is idle. It stays hot until it retires or its slot is needed, and the one that has been idle longest goes first.
 //
 //	          Plan             Commit            Hold
 //	cold -----------> pending --------> idle <----------> held
 //	  ^                                  |       Drop
-//	  +----------------------------------+ Plan gives its slot to another extent
+//	  +----------------------------------+ Plan gives its slot to another extent, or retires it
 //
 // One transaction is under way at a time. See Transaction for what its caller must do.
 package actlog
@@ -158,10 +158,11 @@ func (l *Log) serveOutOfOrder() {
 	}
 }
 
-// wake serves the waiters, and schedules a transaction if there are slots for the first one that is left.
+// wake serves the waiters, and schedules a transaction if there are slots for the first one that is left, or if an
+// extent is due to retire.
 func (l *Log) wake() {
 	l.serveInOrder()
-	if l.Starving() && l.fits(l.waiting[0].Range) {
+	if l.Starving() && l.fits(l.waiting[0].Range) || !l.queued && l.table.hasExpired() {
 		l.queued = true
 		l.schedule()
 	}

@@ -208,7 +208,9 @@ func TestWrittenExtentsAreAlwaysOnDisk(t *testing.T) {
 	for seed := range uint64(12) {
 		m := &model{bench: newBench(t, rings[seed%2], []int{4, 67, 1000}[seed%3]), rand: rand.New(rand.NewPCG(seed, 1)), written: map[uint32]bool{}}
 		for range 3000 {
-			m.step()
+			if m.step(); seed >= 6 {
+				m.Age()
+			}
 		}
 		for i := 0; m.Waiting() || m.Held() > 0; i++ {
 			if i == 1000 {
@@ -216,6 +218,25 @@ func TestWrittenExtentsAreAlwaysOnDisk(t *testing.T) {
 			}
 			m.advance()
 			m.end()
+		}
+	}
+}
+
+func TestIdleExtentsRetire(t *testing.T) {
+	b := newBench(t, metadata.DefaultRing, 300)
+	for range 2 { // The second pass uses the freed slots.
+		for e := range uint32(300) {
+			b.write(in(e))
+		}
+		for round := range RetireRounds + 1 {
+			if got := len(b.onDisk()); got != 300 {
+				t.Fatalf("only %d extents are left after %d rounds", got, round)
+			}
+			b.Age()
+			b.write(in(7))
+		}
+		if got := b.onDisk(); !slices.Equal(got, []uint32{7}) {
+			t.Fatalf("got %v, want only the extent that is in use", got)
 		}
 	}
 }

@@ -5,6 +5,8 @@ package actlog
 type table struct {
 	size     int // al-extents
 	byExtent map[uint32]*slot
+	freed    []uint16 // These slots were used by extents that have retired.
+	round    uint32
 
 	// The idle slots are a doubly linked list.
 	oldest, newest *slot
@@ -15,7 +17,8 @@ type slot struct {
 	older, newer *slot  // while it is idle
 	written      uint64 // as in the latest Drop
 	extent       uint32
-	holds        int32 // by writes, and by the transaction under way
+	idleSince    uint32 // a round
+	holds        int32  // by writes, and by the transaction under way
 	number       uint16
 	pending      bool // the transaction that makes the extent hot is not stable yet
 }
@@ -55,17 +58,24 @@ func (t *table) release(s *slot) {
 	} else {
 		s.older.newer = s
 	}
-	t.newest = s
+	t.newest, s.idleSince = s, t.round
 	t.idle++
+}
+
+func (t *table) removeOldest() *slot {
+	s := t.oldest
+	t.hold(s)
+	delete(t.byExtent, s.extent)
+	return s
 }
 
 // assign gives a cold extent a spare slot, which is then pending and held once. If that slot was in use, evicted is
 // true and old is its previous content.
 func (t *table) assign(extent uint32) (s *slot, old slot, evicted bool) {
 	if evicted = len(t.byExtent) == t.size; evicted {
-		s = t.oldest
-		t.hold(s)
-		delete(t.byExtent, s.extent)
+		s = t.removeOldest()
+	} else if last := len(t.freed) - 1; last >= 0 {
+		s, t.freed = &slot{number: t.freed[last]}, t.freed[:last]
 	} else {
 		s = &slot{number: uint16(len(t.byExtent))}
 	}

@@ -14,9 +14,10 @@ type Transaction struct {
 	Evicted []uint32 // the extents that leave the log
 	Written uint64   // the highest number that Drop was given for one of them
 
-	log   *Log
-	fresh []*slot // the pending extents
-	kept  []*slot // other extents of the same writes, which must not be evicted meanwhile
+	log     *Log
+	fresh   []*slot  // the pending extents
+	kept    []*slot  // other extents of the same writes, which must not be evicted meanwhile
+	retired []uint16 // the slots that become free
 }
 
 // Plan chooses the extents of the transaction that was scheduled. sectors is the size of the device.
@@ -33,6 +34,7 @@ func (l *Log) Plan(sectors uint64) *Transaction {
 		t.add(w.Range)
 	}
 	t.addAhead(streams, sectors)
+	t.retire()
 	return t
 }
 
@@ -52,26 +54,33 @@ func (t *Transaction) add(r Range) {
 	}
 }
 
-func (t *Transaction) full() bool { return len(t.fresh) == metadata.ALUpdates }
+func (t *Transaction) full() bool { return len(t.fresh)+len(t.retired) == metadata.ALUpdates }
 
 func (t *Transaction) assign(extent uint32) {
 	s, old, evicted := t.log.table.assign(extent)
 	t.fresh = append(t.fresh, s)
 	if evicted {
-		t.Evicted = append(t.Evicted, old.extent)
-		t.Written = max(t.Written, old.written)
+		t.evict(old)
 	}
+}
+
+func (t *Transaction) evict(old slot) {
+	t.Evicted = append(t.Evicted, old.extent)
+	t.Written = max(t.Written, old.written)
 }
 
 // Block returns the transaction as it is written to disk, and may be called once. ok is false if there is nothing to
 // write, because the waiters have been served or their slots taken since the transaction was scheduled.
 func (t *Transaction) Block() (block metadata.LogBlock, ok bool) {
-	if len(t.fresh) == 0 {
+	if len(t.fresh)+len(t.retired) == 0 {
 		return block, false
 	}
 	updates := make([]metadata.SlotUpdate, len(t.fresh))
 	for i, s := range t.fresh {
 		updates[i] = metadata.SlotUpdate{Slot: s.number, Extent: s.extent}
+	}
+	for _, number := range t.retired {
+		updates = append(updates, metadata.SlotUpdate{Slot: number, Extent: metadata.ALFree})
 	}
 	block.Data, block.Offset = t.log.disk.Next(nil, updates)
 	return block, true
