@@ -107,7 +107,7 @@ func (r *Runner) containersOf(ctx context.Context, services []freezer.Target, pr
 	}
 	projectsKnown := true
 	for _, project := range projects {
-		list, err := os.ReadFile(freezer.ProjectFile(cmp.Or(proc.Getenv(r.o.Env, "HA_RSCTMP"), "/run/resource-agents"), project))
+		list, err := os.ReadFile(freezer.ProjectFile(r.tmpDir(), project))
 		own := strings.Fields(string(list)) // Some of these may have done their work and exited.
 		if len(all) == 0 || err == nil && !slices.ContainsFunc(own, hasCgroup) {
 			return nil, fmt.Errorf("the Compose project %s has no container that could be frozen", project)
@@ -141,4 +141,8 @@ func (r *Runner) dockerIDs(ctx context.Context, commands [][]string) (ids []stri
 	}
 	out, err := proc.Output(ctx, dockerLimit, "docker", args...)
 	return strings.Fields(out), err == nil
+}
+
+func (r *Runner) tmpDir() string {
+	return cmp.Or(proc.Getenv(r.o.Env, "HA_RSCTMP"), "/run/resource-agents")
 }
