@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
 )
@@ -28,11 +29,14 @@ const (
 	pgbenchSwitchover = "switchover-pgbench"
 	activeCords       = "active-cords"
 	largeWAL          = "large-wal"
+	largeWALCords     = "large-wal-cords"
 	waiterReset       = "waiting-client"
 )
 
-// largeWAL is the last event, because it changes the settings of PostgreSQL.
-var rows = []string{switchover, pgbenchSwitchover, kill9, standbyPower, activePower, pgbenchPower, activeCords, largeWAL, waiterReset}
+// The events with a large WAL are last, because they change the settings of PostgreSQL.
+var rows = []string{switchover, pgbenchSwitchover, kill9, standbyPower, activePower, pgbenchPower, activeCords, largeWAL, largeWALCords, waiterReset}
+
+func losesBMC(event string) bool { return event == activeCords || event == largeWALCords }
 
 // writeWAL updates a table of 50 MB until a crash recovery would have to replay 1 GiB, and fails if it would not.
 const writeWAL = `sql() { runuser -u postgres -- psql -qAtX -v ON_ERROR_STOP=1 "$@"; }
@@ -62,6 +66,7 @@ type contest struct {
 	stack   stack
 	cpu     *sync.Mutex
 	results map[string][]time.Duration
+	refused map[string][]int // These are the failed new connections in each switchover.
 }
 
 // TestRivals measures the outage of the same events with heartbeatd, Pacemaker and Patroni. It fails only if a stack
@@ -76,7 +81,7 @@ func TestRivals(t *testing.T) {
 	var labs errgroup.Group
 	labs.SetLimit(number(t, cmp.Or(option("PARALLEL"), "3")))
 	for _, s := range stacks() {
-		c := &contest{stack: s, cpu: cpu, results: map[string][]time.Duration{}}
+		c := &contest{stack: s, cpu: cpu, results: map[string][]time.Duration{}, refused: map[string][]int{}}
 		contests = append(contests, c)
 		labs.Go(func() error { t.Run(s.name, func(t *testing.T) { c.compete(t, debs) }); return nil })
 	}
@@ -86,6 +91,9 @@ func TestRivals(t *testing.T) {
 		fmt.Print("| ", c.stack.name)
 		for _, row := range rows {
 			fmt.Print(" | ", summary(row, slices.Sorted(slices.Values(c.results[row]))))
+			if counts := c.refused[row]; counts != nil {
+				fmt.Print("; failed connections: ", counts)
+			}
 		}
 		fmt.Println(" |")
 	}
@@ -97,7 +105,7 @@ func summary(row string, sorted []time.Duration) string {
 		return "–"
 	case row == waiterReset && sorted[n/2] >= waiterLimit:
 		return "no reset"
-	case row == activeCords && sorted[n-1] >= cordsLimit:
+	case losesBMC(row) && sorted[n-1] >= cordsLimit:
 		return fmt.Sprintf("no recovery in %.0f s", cordsLimit.Seconds())
 	default:
 		return fmt.Sprintf("%.2f (%.2f to %.2f)", (sorted[(n-1)/2]+sorted[n/2]).Seconds()/2, sorted[0].Seconds(), sorted[n-1].Seconds())
@@ -115,13 +123,13 @@ func (c *contest) compete(t *testing.T, debs []string) {
 	selected, err := regexp.Compile(option("FAULT"))
 	must(t, err)
 	events := slices.DeleteFunc(slices.Clone(rows), func(row string) bool {
-		return row == waiterReset || !selected.MatchString(row) || c.stack.witness && row != activeCords
+		return row == waiterReset || !selected.MatchString(row) || c.stack.witness && !losesBMC(row)
 	})
 	if len(events) == 0 {
 		t.Skip("FAULT selects no event of this stack")
 	}
 	options := machines.SiteOptions{DiskSize: 768 << 20, Witness: c.stack.witness}
-	if slices.Contains(events, largeWAL) {
+	if slices.Contains(events, largeWAL) || slices.Contains(events, largeWALCords) {
 		options.DiskSize = 4 << 30
 	}
 	c.cluster = &cluster{t: t}
@@ -141,7 +149,7 @@ func (c *contest) compete(t *testing.T, debs []string) {
 	for _, event := range events {
 		for run := range runs {
 			c.measureEvent(event, (float64(run)+rand.Float64())/float64(runs))
-			if event == activeCords && c.results[event][run] >= cordsLimit {
+			if losesBMC(event) && c.results[event][run] >= cordsLimit {
 				break
 			}
 		}
@@ -159,6 +167,8 @@ func (c *contest) measureEvent(event string, phase float64) {
 		period = cmp.Or(c.stack.polls, period)
 	case activePower:
 		reset = c.startWaiter()
+	case switchover, pgbenchSwitchover:
+		defer c.countRefusals(event)()
 	}
 	time.Sleep(2*time.Second + time.Duration(phase*float64(period)))
 
@@ -171,7 +181,7 @@ func (c *contest) measureEvent(event string, phase float64) {
 	c.alone(func() {
 		quiet := quietFor
 		switch event {
-		case largeWAL:
+		case largeWAL, largeWALCords:
 			c.run(m.Name(), writeWAL)
 			quiet = time.Minute // The replay needs the CPU.
 		case pgbenchPower, pgbenchSwitchover:
@@ -183,7 +193,7 @@ func (c *contest) measureEvent(event string, phase float64) {
 		_ = testkit.Wait(quiet, "the service", back) // A longer outage is awaited below.
 	})
 	must(c.t, command.Wait())
-	if event == activeCords && testkit.Wait(cordsLimit-time.Since(start), "the service", back) != nil {
+	if losesBMC(event) && testkit.Wait(cordsLimit-time.Since(start), "the service", back) != nil {
 		c.record(event, cordsLimit)
 		c.restorePower()
 		must(c.t, testkit.Wait(3*time.Minute, "the service after the return of the BMC", back))
@@ -208,7 +218,7 @@ func (c *contest) measureEvent(event string, phase float64) {
 
 func (c *contest) cause(event string, m *machines.Machine) error {
 	switch event {
-	case activeCords:
+	case activeCords, largeWALCords:
 		return cords(c.cluster, m, true)
 	case switchover, pgbenchSwitchover:
 		return c.withPeer(m, c.stack.switchover)
@@ -239,6 +249,30 @@ func (c *contest) restorePower() {
 func (c *contest) record(row string, d time.Duration) {
 	c.results[row] = append(c.results[row], d)
 	fmt.Printf("%s %s: %s: %.2f s\n", time.Now().UTC().Format(time.TimeOnly), c.stack.name, row, d.Seconds())
+}
+
+// countRefusals logs in again and again, with the patience of an ordinary client, until its result is called.
+func (c *contest) countRefusals(event string) (stop func()) {
+	db := openDatabase(c.t, c.stack.hosts, dialer{c.Network, 30 * time.Second, 30 * time.Second})
+	db.SetMaxIdleConns(0)
+	ctx, cancel := context.WithCancel(c.t.Context())
+	result := make(chan int, 1)
+	go func() {
+		failed := 0
+		for pace.Sleep(ctx, 50*time.Millisecond) {
+			if conn, err := db.Conn(context.Background()); err != nil {
+				failed++
+			} else {
+				_ = conn.Close()
+			}
+		}
+		_ = db.Close()
+		result <- failed
+	}()
+	return func() {
+		cancel()
+		c.refused[event] = append(c.refused[event], <-result)
+	}
 }
 
 // startWaiter begins a long query, and reports when it gets an error.
