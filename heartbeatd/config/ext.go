@@ -55,6 +55,7 @@ type Ext struct {
 	FenceByReboot      bool          // stonith_sequence reboot
 	PauseWithoutQuorum bool          // no_quorum_pause
 	ResetClients       string        // never, planned or always
+	HoldClients        bool          // hold_clients
 	TrackCopies        bool          // track_copies
 	FailoverLease      time.Duration // failover_lease; 0: the standby's right to take over never expires
 
@@ -87,6 +88,7 @@ var ExtDirectives = []Directive{
 	{Name: "no_quorum_pause", Once: true, Syntax: "no|yes", Default: "no", Doc: "a node that has lost its peer and the witness pauses its groups, if a suspended mirror keeps it from stopping them"},
 	{Name: "arp_repeat", Once: true, Syntax: "TIME", Default: "60", Doc: "interval at which the virtual IPs are announced again; 0 disables that"},
 	{Name: "reset_clients", Once: true, Syntax: "never|planned|always", Default: "planned", Doc: "when the TCP clients of a virtual IP get a reset: at a planned stop, or also after a failover"},
+	{Name: "hold_clients", Once: true, Syntax: "no|yes", Default: "no", Doc: "in a switchover, new TCP connections to a virtual IP wait until the service is ready"},
 	{Name: "emergency", Once: true, Syntax: "reboot|exit|log", Default: "reboot", Doc: "what to do when a resource cannot be stopped, or a failfast program ends"},
 	{Name: "metrics", Once: true, Own: true, Whole: true, Syntax: "ADDRESS:PORT", Doc: "address and port on which Prometheus metrics are served"},
 	{Name: "drill", Whole: true, Own: true, Syntax: "GROUP|all OPTION=VALUE...", Doc: "test on a schedule that the standby can start a group, as hb_drill --standby does"},
@@ -135,6 +137,7 @@ var extSet = map[string]func(e *Ext, v string) string{
 	"failover_lease":   extTime(func(e *Ext) *time.Duration { return &e.FailoverLease }, 0),
 	"no_quorum_pause":  extWord(func(e *Ext, v string) { e.PauseWithoutQuorum = v == "yes" }, "no", "yes"),
 	"reset_clients":    extWord(func(e *Ext, v string) { e.ResetClients = v }, "never", "planned", "always"),
+	"hold_clients":     extWord(func(e *Ext, v string) { e.HoldClients = v == "yes" }, "no", "yes"),
 	"arp_repeat":       extTime(func(e *Ext) *time.Duration { return &e.ARPRepeat }, 0),
 	"failback_delay":   extTime(func(e *Ext) *time.Duration { return &e.FailbackDelay }, 0),
 	"wait_for_peer":    waitForPeer,

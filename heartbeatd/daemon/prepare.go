@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
+	"example.org/classicha.git/heartbeatd/daemon/internal/synhold"
 )
 
 // prepareLimit is how long the preparation of services may delay a switchover.
@@ -33,6 +35,15 @@ func (d *Daemon) planPreparation(a cluster.Run, stopped bool) (prepare func()) {
 		defer stop()
 		sideBySide(len(groups), func(n int) { d.runner.PrepareStop(ctx, d.groups[groups[n]]) })
 	}
+}
+
+// clientHolder returns nil for a failover, after which a client that retries by itself is back sooner, and for a stop that
+// has a deadline.
+func (d *Daemon) clientHolder(a cluster.Run, stopped bool) *synhold.Holder {
+	if extOf(d.conf).HoldClients && (a.Kind == cluster.Acquire && stopped && !a.Taking || a.Kind == cluster.Release && !stopped && d.node.HasQuorum()) {
+		return &synhold.Holder{IPs: addresses.Exclusive(d.groups, d.conf.RunsEverywhere), Logf: d.log.Infof}
+	}
+	return nil
 }
 
 // hurryPreparations is called in each turn of the loop. It ends a preparation when a fault makes the stop urgent.

@@ -29,7 +29,7 @@ func (d *Daemon) run(a cluster.Run) {
 	}
 	env := append(modeEnv(d.conf, d.ownStatus()), ctl.JobEnv+"="+d.jobMark(a.Job))
 	checks, listed := d.droppedChecks(a.Groups), d.runningSaved
-	prepare := d.planPreparation(a, stopped)
+	prepare, clients := d.planPreparation(a, stopped), d.clientHolder(a, stopped)
 	awaitFeed := d.watchdog.EndDrill()
 	d.spawn(func() {
 		defer d.watchJob(a.Job)()
@@ -40,7 +40,7 @@ func (d *Daemon) run(a cluster.Run) {
 		d.abortDrill()
 		awaitChecks(checks)
 		prepare()
-		d.post(d.scripts.Do(d.ctx, a, env, stopped))
+		d.post(d.scripts.Do(d.ctx, a, env, stopped, clients))
 		if a.Kind == cluster.Acquire {
 			d.mirrors.LookClosely() // The short stop time applies only once the core knows of the promotion.
 		}

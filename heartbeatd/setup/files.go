@@ -192,7 +192,7 @@ func (a *Answers) haext() string {
 	settings := a.settings()
 	t.write(settings, "monitor", "proofs", "failover")
 	a.serviceLines(&t, nil)
-	t.write(settings, "reset_clients")
+	t.write(settings, "reset_clients", "hold_clients")
 	a.encryption(&t)
 	a.alerts(&t)
 	t.write(settings, "stonith_delay", "stonith_check", "stonith_sequence", "no_quorum", "witness", "track_copies", "no_quorum_pause", "failover_lease")

@@ -35,7 +35,7 @@ func newResetLab(t *testing.T, haext string) *resetLab {
 	oursOnly(t, "it does not reset clients")
 	r := &resetLab{t: t, Lab: threeNodes(t, map[string]string{
 		"ha.cf":       "logfacility local0\nkeepalive 200ms\ndeadtime 3\ninitdead 10\nbcast eth0\nauto_failback off\nnode node1 node2\n",
-		"haresources": "node1 IPaddr2::10.77.0.100/24/eth0 IPv6addr::fd77::100/64/eth0 LabRsc::a\n", "haext.cf": haext,
+		"haresources": "node1 IPaddr2::192.168.77.100/24/eth0 IPv6addr::fd77::100/64/eth0 LabRsc::a\n", "haext.cf": haext,
 	})}
 	t.Cleanup(r.Close)
 	r.must(r.InHub(exec.Command("ip", "addr", "add", "fd77::fe/64", "dev", "br0", "nodad").Run))
@@ -61,7 +61,7 @@ func (r *resetLab) connect(clients int) {
 	r.must(r.InHub(func() error {
 		dialer := net.Dialer{Timeout: 30 * time.Second, KeepAlive: -1}
 		for i := range clients {
-			conn, err := dialer.Dial("tcp", fmt.Sprint([]string{"10.77.0.100:", "[fd77::100]:"}[i%2], 5000+i%ports))
+			conn, err := dialer.Dial("tcp", fmt.Sprint([]string{"192.168.77.100:", "[fd77::100]:"}[i%2], 5000+i%ports))
 			if err != nil {
 				return err
 			}

@@ -10,13 +10,15 @@ import (
 // labRsc is a resource script for tests: LabRsc::NAME[::ARG...]. Its state is
 // the file /run/labrsc/NAME, its calls are recorded in /var/log/labrsc with the
 // time in seconds. A file fail-start-NAME or fail-stop-NAME in /etc/ha.d makes
-// it fail.
+// it fail. While a file /run/wait-OPERATION exists, that operation waits.
 const labRsc = `#!/bin/bash
 t=$EPOCHREALTIME
 for op in "$@"; do :; done
 s=/run/labrsc/$1
 [ -d /run/labrsc ] || mkdir -p /run/labrsc
 echo "$t $*" >>/var/log/labrsc
+[ ! -e /run/wait-$op ] || echo $1 >/run/wait-$op
+while [ -e /run/wait-$op ] && ((SECONDS < 60)); do sleep 0.05; done
 case $op in
 start)  [ -e /etc/ha.d/fail-start-$1 ] && exit 1; : >$s;;
 stop)   [ -e /etc/ha.d/fail-stop-$1 ] && exit 1; rm -f $s;;

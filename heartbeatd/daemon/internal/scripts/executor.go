@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
+	"example.org/classicha.git/heartbeatd/daemon/internal/synhold"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/netaddr"
@@ -76,12 +77,13 @@ type job struct {
 	run     cluster.Run
 	options resource.GroupOptions
 	done    cluster.JobDone
+	clients *synhold.Holder
 }
 
-// Do runs a job to its end. stopped says that none of its groups ran before.
-func (e *Executor) Do(ctx context.Context, run cluster.Run, env []string, stopped bool) cluster.JobDone {
+// Do runs a job to its end. stopped says that none of its groups ran before. clients may be nil.
+func (e *Executor) Do(ctx context.Context, run cluster.Run, env []string, stopped bool, clients *synhold.Holder) cluster.JobDone {
 	// The core decides which jobs exclude each other, so the runner's lock is not needed.
-	j := job{e, run, resource.GroupOptions{Env: env, Stopped: stopped, Held: true}, cluster.JobDone{Job: run.Job}}
+	j := job{e, run, resource.GroupOptions{Env: env, Stopped: stopped, Held: true}, cluster.JobDone{Job: run.Job}, clients}
 	switch {
 	case run.Kind == cluster.Adapt && len(run.Start) == 0:
 		j.stopLeftovers(ctx)
@@ -165,7 +167,9 @@ func (j *job) take(ctx context.Context, i int) resource.GroupResult {
 	}
 	o := j.options // Heartbeat starts groups from rc.d scripts, except in a switchover.
 	o.BelowHarc, o.Keep = !j.run.Direct, slices.Contains(j.run.Keep, i)
+	started := j.clients.Start(ctx, g)
 	res, state := j.Runner.TakeGroup(ctx, g, o), cluster.GroupRunning
+	started(res.OK)
 	if res.Part > 0 {
 		g.Resources, res.Part = g.Resources[:res.Part], indices[res.Part]
 	}
@@ -184,6 +188,7 @@ func (j *job) take(ctx context.Context, i int) resource.GroupResult {
 
 func (j *job) give(ctx context.Context, i int) resource.GroupResult {
 	g := j.Groups[i]
+	defer j.clients.Stop(ctx, g)()
 	j.Addresses.End(i)
 	j.Announcer.Remove(addresses.Of(g)...)
 	res, state := j.Runner.GiveGroup(context.WithoutCancel(ctx), g, j.options), cluster.GroupStopped

@@ -44,8 +44,18 @@ func (s Setting) Time() time.Duration {
 	return duration(s.Value[strings.LastIndexByte(s.Value, ' ')+1:])
 }
 
-// Proofs is the name of a setting that releases before 0.4.0 refuse.
-const Proofs = "proofs"
+// Recent has the settings that older releases refuse, each with the first release that knows it.
+var Recent = []struct{ Name, Release string }{{"proofs", "0.4.0"}, {"hold_clients", "0.5.0"}}
+
+// FirstRelease returns the release that a setting of Recent needs, and "" for any other.
+func FirstRelease(name string) string {
+	for _, s := range Recent {
+		if s.Name == name {
+			return s.Release
+		}
+	}
+	return ""
+}
 
 // These values are the same in every cluster that has them.
 const (
@@ -159,7 +169,7 @@ func (b *builder) timings() {
 func (b *builder) groups() {
 	b.set(Directive("monitor"), "all", "restart a failed resource; fail over if that does not help, or if the client link is lost",
 		"if a resource without a monitor fails, the cluster neither restarts nor moves it")
-	b.set(Directive(Proofs), "yes", "OK needs proof of reachable ports, working storage and a ready standby",
+	b.set(Directive("proofs"), "yes", "OK needs proof of reachable ports, working storage and a ready standby",
 		"the status can be OK while a port is blocked, a file system is frozen, or the standby lacks a program")
 	if b.Nodes <= 2 && !b.Legacy {
 		b.set(Directive("failover"), "per-group", "a failed group moves alone; the other groups stay where they are",
@@ -168,6 +178,8 @@ func (b *builder) groups() {
 	if b.Clients {
 		b.set(Directive("reset_clients"), "always", "after a failover, waiting clients get a TCP reset and can reconnect",
 			"after a failover, clients that wait for an answer hang until their own timeout")
+		b.set(Directive("hold_clients"), "yes", "in a switchover, new connections wait until the service is ready",
+			"in a switchover, new connections are refused")
 	}
 }
 

@@ -48,8 +48,24 @@ func TestCheckOfPostgreSQLCoversItsStart(t *testing.T) {
 			t.Errorf("%s: got %q, %q and %v; the server starts: %t", edit, complaint, untested, err, starts)
 		}
 	}
+	checkSyncfs(t, m, etc)
+	sh(prelude + "$pg/bin/postgres -C recovery_init_sync_method -D $dir | grep -x syncfs")
 	sh(prelude + "echo 'local all all reject' >$dir/pg_hba.conf; ctl restart")
 	if complaint, untested, _ := m.CheckService(t.Context(), "postgresql"); complaint != "" || len(untested) != 1 {
 		t.Errorf("a server that refuses the login: got %q and %q, want an untested file", complaint, untested)
+	}
+}
+
+func checkSyncfs(t *testing.T, m Readers, mount string) {
+	t.Helper()
+	dirs, err := m.SlowRecoveries(t.Context(), []string{"/nowhere", mount})
+	if err != nil || len(dirs) != 1 {
+		t.Fatalf("got %q and %v, want one server", dirs, err)
+	}
+	if err := m.UseSyncfs(t.Context(), dirs[0]); err != nil {
+		t.Fatal(err)
+	}
+	if dirs, err = m.SlowRecoveries(t.Context(), []string{mount}); err != nil || len(dirs) != 0 {
+		t.Errorf("the second time: got %q and %v", dirs, err)
 	}
 }

@@ -36,7 +36,12 @@ type Readers interface {
 	// Check runs hb_check on the installed files. If running names nodes, it also tests the fence devices, of which none
 	// may report one of those nodes as off.
 	Check(ctx context.Context, running []string) (Findings, error)
+	// SlowRecoveries returns the data directories of the PostgreSQL servers that run on these mounts, and would sync each file
+	// before a crash recovery. It leaves out a server that refuses the login, or whose operator has chosen that.
+	SlowRecoveries(ctx context.Context, mounts []string) (dataDirs []string, err error)
 
+	// UseSyncfs makes such a server sync its whole file system instead.
+	UseSyncfs(ctx context.Context, dataDir string) error
 	// Reload makes heartbeat read its files.
 	Reload(ctx context.Context) error
 	// ReloadDrbdd restarts the unit of drbdd, during which I/O waits.
@@ -205,4 +210,13 @@ func (m *machine) Reload(ctx context.Context) error { return m.change(ctx, "conf
 
 func (m *machine) ReloadDrbdd(ctx context.Context) error {
 	return m.change(ctx, "configuration.reload_drbdd")
+}
+
+func (m *machine) SlowRecoveries(ctx context.Context, mounts []string) ([]string, error) {
+	out, err := m.read(ctx, "configuration.slow_recoveries", mounts...)
+	return strings.FieldsFunc(out, func(c rune) bool { return c == '\n' }), err
+}
+
+func (m *machine) UseSyncfs(ctx context.Context, dataDir string) error {
+	return m.change(ctx, "configuration.use_syncfs", dataDir)
 }

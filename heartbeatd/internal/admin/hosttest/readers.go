@@ -33,6 +33,7 @@ type Readers struct {
 	OnlyLocalhost []string                 // These services do not listen on a virtual IP.
 	Proofs        []cluster.ProofView      // Each group that runs here has these.
 	Ages          map[string]time.Duration // This is how long ago a file was changed. By default, that is now.
+	SyncsEachFile []string                 // These are the results of SlowRecoveries.
 	BMCSecret     string                   // If it is set, the node's fence devices answer only to this password.
 
 	adjusted  map[string]string // These are the settings of each mirror, where they are known.
@@ -203,6 +204,21 @@ func (h *twin) ReloadDrbdd(ctx context.Context) error {
 			h.violated("drbdd on %s was restarted with a file that it refuses: %s", h.Name, why)
 		}
 		h.DrbddUses = &text
+		return nil
+	})
+}
+
+func (h *twin) SlowRecoveries(ctx context.Context, mounts []string) ([]string, error) {
+	return get(ctx, h, "SlowRecoveries", func() ([]string, error) {
+		return slices.DeleteFunc(slices.Clone(h.SyncsEachFile), func(dir string) bool {
+			return !slices.ContainsFunc(mounts, func(mount string) bool { return strings.HasPrefix(dir, mount+"/") })
+		}), nil
+	})
+}
+
+func (h *twin) UseSyncfs(ctx context.Context, dataDir string) error {
+	return h.do(ctx, "UseSyncfs", func() error {
+		h.SyncsEachFile = slices.DeleteFunc(slices.Clone(h.SyncsEachFile), func(dir string) bool { return dir == dataDir })
 		return nil
 	})
 }

@@ -284,7 +284,7 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 		}
 		a.first = a.applyStep("Raise the stop time of no_quorum, because the new group has no mirror or cannot be paused. A failover without fencing then takes longer.", current, raised)
 	}
-	if next, err = a.withProofs(ctx, next); err != nil {
+	if next, err = a.withRecentSettings(ctx, next); err != nil {
 		return err
 	}
 	if _, err := change.Prepare(ctx, a.Session, next, a.record.changeOptions()); err != nil {

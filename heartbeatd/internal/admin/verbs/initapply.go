@@ -6,14 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/setup"
 )
 
 // This file is the dialogue around the steps of hb init --apply. Package provision performs them, as it does for hb add.
@@ -63,7 +67,7 @@ func (i *initializing) bringUp(ctx context.Context, r *initRecord, list initFile
 		return stopped(err)
 	}
 	i.summarize(ctx, s.Job)
-	reportListening(ctx, i.Session, "")
+	finishGroups(ctx, i.Session, "")
 	return nil
 }
 
@@ -134,6 +138,9 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 			return err
 		}
 	}
+	if err := i.dropUnknownSettings(ctx, list); err != nil {
+		return err
+	}
 	set := list.set()
 	if list == nil { // The operator may have edited the files.
 		if set, err = change.Read(ctx, i.Session, i.Local); err != nil {
@@ -160,6 +167,27 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 		i.peerFiles[node], refusals = files.Set{config.HACfName: own[config.HACfName]}, append(refusals, more...)
 	}
 	return storage.Refuse(refusals)
+}
+
+// dropUnknownSettings removes the lines of design.Recent that a peer would refuse from the new files.
+func (i *initializing) dropUnknownSettings(ctx context.Context, list initFiles) error {
+	ext := slices.IndexFunc(list, func(f setup.File) bool { return f.Name == config.ExtName })
+	if ext < 0 {
+		return nil
+	}
+	for _, node := range i.Nodes[1:] {
+		software, err := i.On(node).Software(ctx)
+		if err != nil {
+			return err
+		}
+		for _, s := range design.Recent {
+			if software.Program == host.Heartbeatd && !software.AtLeast(s.Release) {
+				i.Printf("Note: the setting %s stays off until you upgrade %s.", s.Name, node)
+				list[ext].Text = regexp.MustCompile(`(?m)^`+s.Name+` .*\n`).ReplaceAllString(list[ext].Text, "")
+			}
+		}
+	}
+	return nil
 }
 
 func (i *initializing) showSteps(s *storage.State, steps []storage.Step) {

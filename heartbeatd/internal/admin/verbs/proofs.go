@@ -18,9 +18,8 @@ import (
 	"example.org/classicha.git/internal/redact"
 )
 
-// olderNode returns a node whose heartbeatd knows neither the line "proofs" nor the fast pause, or "".
-func (c *call) olderNode(ctx context.Context) (string, error) {
-	const version = "0.4.0"
+// olderNode returns a node that has or runs a heartbeatd before that version, or "".
+func (c *call) olderNode(ctx context.Context, version string) (string, error) {
 	for _, node := range c.Nodes {
 		installed, err := c.On(node).Software(ctx)
 		if err != nil {
@@ -37,29 +36,36 @@ func (c *call) olderNode(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// withProofs turns the proofs on, unless the operator has turned them off or a node does not know them.
-func (c *call) withProofs(ctx context.Context, set files.Set) (files.Set, error) {
+// withRecentSettings turns the settings of design.Recent on, unless the operator has turned them off or a node does not know them.
+func (c *call) withRecentSettings(ctx context.Context, set files.Set) (files.Set, error) {
 	described, err := design.Read(set, c.Env())
 	if err != nil {
 		return nil, err
 	}
-	changes := slices.DeleteFunc(described.Tune().Changes, func(change design.Change) bool { return change.Name != design.Proofs })
+	var changes []design.Change
+	for _, change := range described.Tune().Changes {
+		if release := design.FirstRelease(change.Name); release == "" {
+			continue
+		} else if old, err := c.olderNode(ctx, release); err != nil {
+			return set, err
+		} else if old == "" {
+			changes = append(changes, change)
+		}
+	}
 	if len(changes) == 0 {
 		return set, nil
-	}
-	if old, err := c.olderNode(ctx); old != "" || err != nil {
-		return set, err
 	}
 	return design.Apply(set, c.Env(), changes)
 }
 
-// reportListening ends hb init and hb add. It says what is left to do if no client could connect to the group that has
+// finishGroups ends hb init and hb add. It says what is left to do if no client could connect to the group that has
 // the service. That is no failure, because a script may configure the service next. An empty service stands for all groups.
-func reportListening(ctx context.Context, s *run.Session, service string) {
+func finishGroups(ctx context.Context, s *run.Session, service string) {
 	var left string
 	var ports []storage.Port
+	var groups []cluster.GroupView
 	err := s.AwaitView(ctx, s.Local, time.Minute, func(v cluster.View) (string, error) {
-		groups := v.Groups
+		groups = v.Groups
 		if i, err := findGroup(groups, redact.Word(service)); err == nil {
 			groups = groups[i : i+1]
 		}
@@ -79,6 +85,7 @@ func reportListening(ctx context.Context, s *run.Session, service string) {
 	if err != nil {
 		left = "it is not known whether clients can connect: " + err.Error()
 	}
+	useSyncfs(ctx, s, groups)
 	if left != "" {
 		s.Printf("Warning: %s", left)
 	}
@@ -112,7 +119,7 @@ func notListening(v cluster.View, key string) string {
 
 func (c *call) concludeAddition(ctx context.Context, service string, err error) error {
 	if err == nil && !c.Preview && !c.has("resume") {
-		reportListening(ctx, c.Session, service)
+		finishGroups(ctx, c.Session, service)
 	}
 	return c.conclude(ctx, err)
 }

@@ -38,13 +38,14 @@ func TestAddNamesTheCommandThatOpensTheServicesPort(t *testing.T) {
 	})
 }
 
-func TestProofsAreTurnedOnOnlyIfAllNodesKnowThem(t *testing.T) {
+func TestRecentSettingsAreTurnedOnOnlyIfAllNodesKnowThem(t *testing.T) {
 	for _, line := range []string{addNotesWithVIP, "tune -y"} {
-		for version, want := range map[string]bool{"0.3.0": false, "0.4.0": true} {
+		for version, want := range map[string]bool{"0.3.0": false, "0.4.0": true, "0.5.0": true} {
 			inBubble(t, withNotes, func(t *testing.T, w *hosttest.World) {
 				w.Nodes["b"].Installed.Version = version
 				hb(t, w, "a", line)
 				wantText(t, w, "ab", haextCF, "proofs yes", want)
+				wantText(t, w, "ab", haextCF, "hold_clients yes", version == "0.5.0")
 			})
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 // pausable returns design.Cluster.Pausable for a running cluster. An older release needs too long for a pause.
 func (c *call) pausable(ctx context.Context, conf *config.Config) (bool, error) {
-	if old, err := c.olderNode(ctx); old != "" || err != nil {
+	if old, err := c.olderNode(ctx, "0.4.0"); old != "" || err != nil {
 		return false, err
 	}
 	return c.pausableOn(ctx, conf, c.Nodes)

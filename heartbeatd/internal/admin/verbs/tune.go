@@ -27,6 +27,7 @@ Run it after an upgrade, after a migration from Heartbeat, or after you have add
 
 The services keep running. For new lines in drbdd.cf, drbdd is restarted on one node after the other, during which I/O waits briefly.
 The verb also adds heartbeats on the network of the fence devices and the witness (bcast), and adjusts a mirror that runs with older settings.
+A running PostgreSQL gets recovery_init_sync_method = syncfs with ALTER SYSTEM, which "hb undo" does not take back.
 All nodes must be active, and the mirrors in sync.
 
 A value that no release of "hb init" would have written is yours. It is kept and named, and the settings that depend on it follow it.
@@ -46,7 +47,7 @@ keepalive, warntime and deadtime count as one setting, and so do DRBD's timeout,
 const linksSetting = "bcast"
 
 func (c *call) tune(ctx context.Context) error {
-	known := append(design.Names(), linksSetting)
+	known := append(design.Names(), linksSetting, syncMethod)
 	for _, name := range slices.Concat(c.options["keep"], c.options["reset"]) {
 		if !slices.Contains(known, name) {
 			return usageError("%q is not one of the settings, which are %s", name, change.List(known))
@@ -75,13 +76,16 @@ func (c *call) tune(ctx context.Context) error {
 	if cluster.NewChecks, err = c.usableChecks(ctx, cluster.NewChecks); err != nil {
 		return err
 	}
-	if old, err := c.olderNode(ctx); err != nil {
-		return err
-	} else if old != "" {
-		c.Printf("Note: the proofs stay off until you upgrade %s.", old)
-		cluster = cluster.Keep(design.Proofs)
-	} else if cluster.Witness != "" {
-		if cluster.Pausable, err = c.pausableOn(ctx, conf, c.Nodes); err != nil {
+	for _, s := range design.Recent {
+		if old, err := c.olderNode(ctx, s.Release); err != nil {
+			return err
+		} else if old != "" {
+			c.Printf("Note: the setting %s stays off until you upgrade %s.", s.Name, old)
+			cluster = cluster.Keep(s.Name)
+		}
+	}
+	if cluster.Witness != "" {
+		if cluster.Pausable, err = c.pausable(ctx, conf); err != nil {
 			return err
 		}
 	}
@@ -91,6 +95,10 @@ func (c *call) tune(ctx context.Context) error {
 		return err
 	}
 	adjusts, err := c.adjustSteps(ctx, cluster.Mirrors)
+	if err != nil {
+		return err
+	}
+	recoveries, err := c.tuneRecovery(ctx)
 	if err != nil {
 		return err
 	}
@@ -105,7 +113,7 @@ func (c *call) tune(ctx context.Context) error {
 		c.applyStep("Apply what the other settings need.", current, stages[design.Prepare]),
 		c.applyStep("Add the protections.", stages[design.Prepare], stages[design.Protect]),
 		c.applyStep("Apply the timings.", stages[design.Protect], stages[design.Rely]),
-		adjusts,
+		adjusts, recoveries,
 		c.applyStep("Apply drbdd.cf.", stages[design.Rely], stages[design.Drbdd]))
 	if len(steps) == 0 {
 		c.Printf("There is nothing to change.")

@@ -164,6 +164,28 @@ check_postgresql() {
 	if [ "$(printf '%s\n' "$said" | sed 1q)" = "$hba" ]; then printf '%s\n' "$said" | sed 1d; else echo "untested $hba"; fi
 }
 
+# pg_sql STATEMENT asks the server of $data.
+pg_sql() { as_owner psql -qXAtw -h "$(sed -n 5p "$data/postmaster.pid")" -p "$(sed -n 4p "$data/postmaster.pid")" -c "$1" postgres; }
+
+# slow_recoveries MOUNT-POINT...: the processes of a server work in its data directory.
+slow_recoveries() {
+	grep -lsxE 'postgres|postmaster' /proc/[0-9]*/comm | while read -r comm; do readlink "${comm%comm}cwd" || :; done | sort -u | while read -r data; do
+		for mount; do
+			case $data/ in "${mount%/}"/*) ;; *) continue ;; esac
+			[ "$(pg_sql "SELECT source FROM pg_settings WHERE name = 'recovery_init_sync_method'
+				AND NOT EXISTS (SELECT FROM pg_file_settings f WHERE lower(f.name) = pg_settings.name)
+				AND current_setting('allow_alter_system', true) IS DISTINCT FROM 'off'" 2>/dev/null)" != default ] || printf '%s\n' "$data"
+			break
+		done
+	done
+}
+
+# use_syncfs DATA-DIRECTORY: the setting is stored on the mirror, and only a start reads it.
+use_syncfs() {
+	data=$1
+	pg_sql 'ALTER SYSTEM SET recovery_init_sync_method = syncfs'
+}
+
 # check_service NAME ETC prints complaints, and "untested NAME" for each file or setting that it cannot test.
 check_service() {
 	case $1 in
