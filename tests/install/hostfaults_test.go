@@ -29,8 +29,8 @@ func TestRecipeHostFaults(t *testing.T) {
 
 	a.Must(t, "hostname", "serv-a.example.net")
 	b.Must(t, "hostname", "dhcp-17")
-	a.Await(t, `the host name of serv-b has changed to "dhcp-17"`, "hb", "status", "-v")
-	f.expect("serv-a", "/etc/ha.d/resource.d/drbddisk r0 status && hb_standby", 0, "running")
+	a.Await(t, "hostnamectl set-hostname serv-b", "hb", "status", "-v")
+	f.expect("serv-a", "/etc/ha.d/resource.d/drbddisk r0 status && hb move postgresql serv-b -y", 0, "running")
 	b.Await(t, "accepting connections", "pg_isready")
 	a.Must(t, "hostname", "serv-a")
 	f.expect("serv-b", "hostname serv-b; timeout 90 hb status --wait", 0, "OK")

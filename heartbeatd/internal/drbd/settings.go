@@ -26,7 +26,9 @@ import (
 const settingsEvery = 9 * time.Second
 
 // difference is one between drbd.conf and what runs.
-type difference struct{ subject, text, remedy string }
+type difference struct{ kind, subject, text, remedy string }
+
+const adjustNeeded = "drbd_adjust_needed"
 
 // watchSettings examines the readings of Run. It has its own goroutine, because drbd.conf may be on a disk that hangs.
 func (w *Watch) watchSettings(ctx context.Context) {
@@ -40,7 +42,7 @@ func (w *Watch) watchSettings(ctx context.Context) {
 		}
 		list := append(keyTroubles(w.o.Node, running, time.Now()), waitTroubles(w.o.Node, running)...)
 		for _, d := range differences(w.o.Node, drbdenv.MainFile(), w.uses, running) {
-			list = append(list, cluster.Trouble(problem.Trouble{Kind: "drbd_adjust_needed", Subject: d.subject, Text: d.text}.Advise(problem.InBrackets, d.remedy)))
+			list = append(list, cluster.Trouble(problem.Trouble{Kind: d.kind, Subject: d.subject, Text: d.text}.Advise(problem.InBrackets, d.remedy)))
 		}
 		if !slices.Equal(list, reported) {
 			reported = list
@@ -113,16 +115,16 @@ func differences(node, file string, uses []Use, running []control.Resource) (lis
 		if len(running) == 0 {
 			return nil // This node may not use DRBD.
 		}
-		return []difference{{file, fmt.Sprintf("%s on %s has errors, so drbdadm cannot manage the mirrors", file, node), `"drbdadm dump" shows them`}}
+		return []difference{{adjustNeeded, file, fmt.Sprintf("%s on %s has errors, so drbdadm cannot manage the mirrors", file, node), `"drbdadm dump" shows them`}}
 	}
 	add := func(name, text string) {
-		list = append(list, difference{name, fmt.Sprintf("drbd.conf is not applied on %s: %s %s", node, name, text), fmt.Sprintf(`run "drbdadm adjust %s" on %s`, name, node)})
+		list = append(list, difference{adjustNeeded, name, fmt.Sprintf("drbd.conf is not applied on %s: %s %s", node, name, text), fmt.Sprintf(`run "drbdadm adjust %s" on %s`, name, node)})
 	}
 	for _, r := range conf.Resources {
 		switch i := slices.IndexFunc(running, func(s control.Resource) bool { return s.View.Name == r.Name }); {
 		case r.Ignored || r.Me == nil:
 		case i >= 0 && r.Me.Kind == drbdconf.On && !r.Me.Has(drbdenv.Hostname()):
-			list = append(list, difference{r.Name, fmt.Sprintf("drbd.conf has no section for the new host name of %s, so %s would not start again", node, r.Name),
+			list = append(list, difference{"host_name_changed", running[i].Host, fmt.Sprintf("drbd.conf has no section for the new host name of %s, so %s would not start again", node, r.Name),
 				fmt.Sprintf(`run "hostnamectl set-hostname %s" on %s`, running[i].Host, node)})
 		case i >= 0:
 			if names := drbddiff.Unapplied(conf, r, running[i]); len(names) > 0 {
@@ -134,7 +136,7 @@ func differences(node, file string, uses []Use, running []control.Resource) (lis
 	}
 	for _, s := range running {
 		if name := s.View.Name; conf.Resource(name) == nil && !isBeingAdded(name) {
-			list = append(list, difference{name, fmt.Sprintf("%s is up on %s, but drbd.conf no longer has it", name, node),
+			list = append(list, difference{adjustNeeded, name, fmt.Sprintf("%s is up on %s, but drbd.conf no longer has it", name, node),
 				fmt.Sprintf(`restore it, or run "drbdsetup down %s" on %s`, name, node)})
 		}
 	}

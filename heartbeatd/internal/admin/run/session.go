@@ -66,6 +66,8 @@ func New(network host.Network, dir string, o Options) *Session {
 func Open(ctx context.Context, network host.Network, dir string, o Options) (*Session, error) {
 	s := New(network, dir, o)
 	if v, err := s.View(ctx, s.Local); err == nil { // The files may be half edited.
+		s.Local = cmp.Or(v.Node, s.Local) // The daemon keeps its name if the host gets another.
+		s.hosts = map[string]host.Host{s.Local: s.Here}
 		for _, n := range v.Nodes {
 			if n.Type != "ping" {
 				s.Nodes = append(s.Nodes, n.Name)

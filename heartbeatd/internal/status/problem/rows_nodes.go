@@ -47,7 +47,7 @@ The problem's text explains the repair.`,
 	{
 		Kind: "host_name_changed", Severity: Warning, Traits: OwnWords, Runbook: "files-are-not-applied",
 		Next:   []Step{{Text: "Keep DHCP and other programs from changing the name, and run on {node}", Command: "hostnamectl set-hostname {subject}", On: "{node}"}},
-		Manual: "A host name has changed. The running daemons keep the old name, but a reload, a restart and the verbs need it back.",
+		Manual: "A host name has changed. The running daemons keep the old name, but a reload, a restart and a change of the configuration need it back.",
 	},
 	{
 		Kind: "link_dead", Severity: Warning, Traits: OwnWords | Relayed | ShownByPart, Runbook: "a-heartbeat-link-is-down",
