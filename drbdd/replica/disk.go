@@ -54,6 +54,7 @@ type backing struct {
 	early                     *earlyFlush // under way
 	superDirty                bool
 	recorded                  metadata.Flags // as written last
+	replaced                  metadata.Flags // The disk may still have these instead, because that write has not ended.
 	led                       bool           // PRIMARY_IND is stable
 	logged                    uint64         // marks made while the activity log counted
 	degraded                  bool           // at attach: was a Primary without its peer
@@ -210,7 +211,7 @@ func (v *volume) discardDisk(b *backing) {
 	if b.ioError && b.opts.OnIOError == CallLocalIOError {
 		r.helper("local-io-error", v.nr, nil)
 	}
-	v.data.DiskFailed(v.situation(), b.recorded, !b.metaBad)
+	v.data.DiskFailed(v.situation(), b.recorded|b.replaced, !b.metaBad)
 	v.held.untilPeerHasNewUUID()
 	b.dropJobs()
 	r.soon(func() {

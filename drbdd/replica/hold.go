@@ -56,7 +56,7 @@ func (h *heldAcks) remove(q *appReq) {
 // nothing to record then. If it is still open, acknowledgements wait until its super block says that it is behind.
 func (h *heldAcks) untilFailureOnDisk() {
 	if v := h.v; v.st.Disk == wire.Failed && v.dsk.draining() {
-		v.data.FailedDiskBypassed(v.dsk.recorded, !v.dsk.metaBad)
+		v.data.FailedDiskBypassed(v.dsk.recorded|v.dsk.replaced, !v.dsk.metaBad)
 	}
 }
 

@@ -174,11 +174,11 @@ func (b *backing) syncSuper(f func()) {
 			return true
 		}
 		if over {
-			b.led = led
+			b.led, b.replaced = led, 0
 			return false
 		}
 		over, led = true, b.super.Flags.Has(metadata.PrimaryInd)
-		b.recorded = b.super.Flags
+		b.replaced, b.recorded = b.recorded, b.super.Flags
 		b.writeMeta(b.superWrite())
 		return true
 	}
