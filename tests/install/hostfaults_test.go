@@ -35,6 +35,10 @@ func TestRecipeHostFaults(t *testing.T) {
 	a.Must(t, "hostname", "serv-a")
 	f.expect("serv-b", "hostname serv-b; timeout 90 hb status --wait", 0, "OK")
 
+	a.Must(t, "sh", "-c", "echo DRBDADM=false >/etc/default/drbd")
+	b.Await(t, "drbdadm is missing or fails", "hb", "status", "--json")
+	a.Must(t, "sh", "-c", "rm /etc/default/drbd; sync /etc/default")
+
 	noError(t, a.PowerOff())
 	f.expect("serv-b", `su - postgres -c 'createdb alone'
 		printf '%s\n' [Service] 'ExecStartPre=-mv /dev/sdb /dev/late' | install -Dm644 /dev/stdin /etc/systemd/system/drbdd.service.d/late.conf

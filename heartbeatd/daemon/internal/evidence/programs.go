@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/audit"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/needs"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -28,6 +29,9 @@ var scriptArgument = regexp.MustCompile(`/s?bin/[^/]+$|\.(py|sh|pl|rb|php|[cm]?j
 // Lacks says what this standby lacks to start a resource, or returns "".
 func (h *Host) Lacks(ctx context.Context, r resource.Resource) string {
 	s := r.Spec()
+	if h.plan.Enabled && s.Name == catalog.DRBDDisk {
+		return brokenDrbdadm(ctx)
+	}
 	if !h.plan.Enabled || !s.RunsProgram() {
 		return ""
 	}
@@ -62,6 +66,15 @@ func (h *Host) Lacks(ctx context.Context, r resource.Resource) string {
 		if what := missing(ctx, need, provided); what != "" {
 			return fmt.Sprintf("%s needs the %s", need.Unit, what)
 		}
+	}
+	return ""
+}
+
+// brokenDrbdadm finds drbdadm as drbddisk does. A promotion and all handlers need it, but the status of a mirror does not.
+func brokenDrbdadm(ctx context.Context) string {
+	const script = `PATH=$PATH:/usr/sbin:/sbin; [ ! -r /etc/default/drbd ] || . /etc/default/drbd; "${DRBDADM:-drbdadm}" sh-nop || echo broken`
+	if out, _ := proc.Output(ctx, systemdLimit, "sh", "-c", script); strings.HasSuffix(strings.TrimSpace(out), "broken") {
+		return `drbdadm is missing or fails (run "drbdadm sh-nop" there)`
 	}
 	return ""
 }
