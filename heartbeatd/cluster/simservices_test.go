@@ -118,7 +118,7 @@ func (n *simNode) answer(a Ask) {
 	m := w.base.Monitors[a.Monitor]
 	k := [2]int{n.i, m.Group}
 	s.asked[k]++
-	began := w.Now()
+	began, uncounted := w.Now(), n.clockPause.total
 	took := w.Between(time.Millisecond, 100*time.Millisecond)
 	hangs := s.sick[k] != healthy && w.Chance(0.5)
 	if hangs || s.stands[n.i] > w.Now() {
@@ -130,6 +130,7 @@ func (n *simNode) answer(a Ask) {
 		}
 		ev := Answered{Monitor: a.Monitor, ID: a.ID}
 		end := max(w.Now(), n.paused) // a daemon that stood still sees the time that has passed, not why
+		end -= n.clockPause.total - uncounted
 		switch {
 		case s.stands[n.i] > began:
 			ev.Answer, ev.Reason = monitor.Stalled, "everything is slow"

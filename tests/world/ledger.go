@@ -70,7 +70,7 @@ func (l *ledger) check(m *machine, history, record int, number uint64) {
 	w := l.c.w
 	e := &l.of(history)[record]
 	w.stats.Verified++
-	if number >= e.number {
+	if number >= e.number || w.readsAfterPause(m, l.c.g) {
 		return
 	}
 	if why := l.weaker(m, e, record); why != "" {

@@ -74,6 +74,11 @@ func (w *World) excusedByPause(winner, loser *service) bool {
 	return true
 }
 
+// readsAfterPause applies that exception to an old record, which m has read while group g still runs on the winner.
+func (w *World) readsAfterPause(m *machine, g int) bool {
+	return w.except("clockWasPaused", m.clockPause.overtaken && m.peer().services[g].active)
+}
+
 // checkGivingWay is Q5.
 func (w *World) checkGivingWay(m *machine, logged string) {
 	if p := m.peer(); p.clockPause.overtaken && strings.HasPrefix(logged, "both ") && strings.Contains(logged, ": "+m.name+" stops") {
