@@ -1,6 +1,10 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
+)
 
 // This file decides who gives way when two nodes hold the same group, as after a partition or a long pause. Each policy
 // describes the two claims, and carries out the decision in its own protocol.
@@ -48,18 +52,19 @@ func rankIn(cl Class) int {
 // classesLost returns those of the contested classes that this node must give up.
 func (c *classic) classesLost(both Class) (lost Class) {
 	n, p := c.n, c.other
+	vote := n.quorum.overlapEvidence(p).Decide() // Both can hold a class although none of its groups runs on both.
 	for _, cl := range []Class{HoldLocal, HoldForeign} {
 		if both&cl == 0 {
 			continue
 		}
 		running, _ := c.running(cl)
 		ours := claim{
-			maintenance: n.handsOff(), runs: len(running) > 0, leftovers: c.adopted&cl != 0, outvotes: n.quorum.outvotes(p),
+			maintenance: n.handsOff(), runs: len(running) > 0, leftovers: c.adopted&cl != 0, outvotes: vote == arbiter.Outvotes,
 			failed: c.failedHere(cl), took: c.reportedTook()&cl != 0, rank: rankIn(cl),
 		}
 		theirs := claim{
 			maintenance: p.inMaintenance(), runs: slices.ContainsFunc(c.groups(cl), func(g int) bool { return n.runsThere(p, g) }),
-			heartbeat: !p.ours, failed: c.failedThere(cl), took: p.res.took.swap()&cl != 0, rank: rankIn(cl.swap()),
+			heartbeat: !p.ours, outvotes: vote == arbiter.Outvoted, failed: c.failedThere(cl), took: p.res.took.swap()&cl != 0, rank: rankIn(cl.swap()),
 		}
 		if givesWay(ours, theirs) {
 			lost |= cl

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -61,11 +62,19 @@ func (e *quorumEvidence) outvotes(p *peer) bool {
 // needsVote reports whether this node must stay alone, because p may run one of its groups. After both nodes have returned
 // to the state both, nothing would show which of them had won.
 func (e *quorumEvidence) needsVote(p *peer) bool {
-	if e.overlapEvidence(p).Decide() != arbiter.Outvotes || !e.n.runsSomething() {
+	if e.overlapEvidence(p).Decide() != arbiter.Outvotes {
 		return false
 	}
+	var failed []int // The claim on a class outlasts a failed start.
+	if c, ok := e.n.policy.(*classic); ok {
+		failed = slices.DeleteFunc(slices.Clone(c.groups(c.held)), func(g int) bool { return e.n.here[g].state != GroupFailed })
+	}
+	if !e.n.runsSomething() && len(failed) == 0 {
+		return false
+	}
+	contested := slices.ContainsFunc(failed, func(g int) bool { return e.n.stateThere(p, g).runs() })
 	sendsNone := p.picture.seq == 0 && e.n.due(p.picture.due)
-	return e.outvotes(p) || p.picture.seq <= p.vote.overlap.startedAfter && !sendsNone
+	return contested || e.outvotes(p) || p.picture.seq <= p.vote.overlap.startedAfter && !sendsNone
 }
 
 // overlaps reports whether message seq of p, whose fieldRuns is runs, shows p starting or running a group that runs here.
