@@ -41,7 +41,8 @@ func (d *Daemon) planPreparation(a cluster.Run, stopped bool) (prepare func()) {
 // has a deadline.
 func (d *Daemon) clientHolder(a cluster.Run, stopped bool) *synhold.Holder {
 	if extOf(d.conf).HoldClients && (a.Kind == cluster.Acquire && stopped && !a.Taking || a.Kind == cluster.Release && !stopped && d.node.HasQuorum()) {
-		return &synhold.Holder{IPs: addresses.Exclusive(d.groups, d.conf.RunsEverywhere), Logf: d.log.Infof}
+		return &synhold.Holder{IPs: addresses.Exclusive(d.groups, d.conf.RunsEverywhere), Logf: d.log.Infof,
+			Urgent: a.Kind == cluster.Release && !d.node.StopCanWait(a.Groups)}
 	}
 	return nil
 }

@@ -33,6 +33,8 @@ const (
 type Holder struct {
 	IPs  []netip.Addr // Only these virtual IPs are held.
 	Logf func(format string, args ...any)
+	// Urgent is for a stop that a fault may have caused. It waits neither for the kernel nor for logins.
+	Urgent bool
 
 	failure sync.Once
 }
@@ -44,7 +46,9 @@ func (h *Holder) Stop(ctx context.Context, g resource.Group) (stopped func()) {
 		return func() {}
 	}
 	end := h.drop(ctx, attempts, ips)
-	pace.Sleep(ctx, loginTime)
+	if !h.Urgent {
+		pace.Sleep(ctx, loginTime)
+	}
 	return end
 }
 
@@ -107,6 +111,9 @@ func (h *Holder) drop(ctx context.Context, f filter, ips []netip.Addr) (end func
 		<-ctx.Done()
 		_ = table.CloseLasting()
 	}()
+	if h.Urgent {
+		return end
+	}
 	select {
 	case <-installed:
 	case <-time.After(kernelWait):
