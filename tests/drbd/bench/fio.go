@@ -58,6 +58,24 @@ var largeLogStage = stage{
 	},
 }
 
+// retiredStage begins with an empty log, which is what remains when all extents have retired.
+var retiredStage = stage{
+	part: "retired", title: "fio on 100 GiB, with a large activity log that is empty at first", size: 100 * gib,
+	createMD: largeLogStage.createMD, diskOptions: largeLogStage.diskOptions, maxRounds: 1,
+	jobs: []job{
+		{name: "first-minute", title: "100 GiB random write, depth 1, the first minute", unit: iops, run: func(p *pair) sample {
+			if p.raw {
+				return p.fio(writeDepth1 + " --size=99G")[0].sample(iops)
+			}
+			return p.fio(writeDepth1 + " --size=99G --runtime=60s")[0].sample(iops)
+		}},
+		{name: "later", title: "100 GiB random write, depth 1, with all extents in the log", unit: iops, run: func(p *pair) sample {
+			fillActivityLog(p)
+			return p.fio(writeDepth1 + " --size=99G")[0].sample(iops)
+		}},
+	},
+}
+
 // fioJob is a job that runs fio with some options on the first size bytes of the device.
 func fioJob(name, title, unit, options, size string) job {
 	return job{name: name, title: title, unit: unit, fio: options, run: func(p *pair) sample {

@@ -73,7 +73,7 @@ type row struct {
 	samples []sample
 }
 
-var stages = []stage{ioStage, bigStage, largeLogStage, filesStage, postgresStage, streamingStage(0), streamingStage(time.Millisecond),
+var stages = []stage{ioStage, bigStage, largeLogStage, retiredStage, filesStage, postgresStage, streamingStage(0), streamingStage(time.Millisecond),
 	snapshotPostgresStage, firstWriteStage, storeResyncStage,
 	resyncDefaultsStage, sparseMemoryStage, sparseStage, resyncLatencyStage, failoverStage, unaidedFailoverStage}
 
