@@ -60,6 +60,9 @@ const (
 	AllowDamaged = "allow-damaged"
 )
 
+// ForDrill is an Option of "view now". With "yes", the view needs no store, and a full store drops it first.
+const ForDrill = "drill"
+
 // SnapshotList is the Data of the answer to "snapshots". The oldest snapshot comes first.
 type SnapshotList struct {
 	Resource  string        `json:"resource"`

@@ -121,9 +121,7 @@ func (l *loop) take(now time.Time, ev posted, rest []posted) {
 
 func (l *loop) step(now time.Time, ev replica.Event) {
 	actions := l.core.Step(now, ev)
-	if m := l.r.snaps.Load(); m != nil {
-		l.r.showSnapshots(m)
-	}
+	l.r.showSnapshots()
 	for _, a := range actions {
 		l.r.act(a)
 	}

@@ -28,6 +28,7 @@ type resource struct {
 	rollbacks rollbackGate
 
 	snaps       atomic.Pointer[snapshots.Manager] // nil without a store; the first attach may replace it
+	temporary   *snapshots.Manager                // serves the drills if snaps is nil
 	firstAttach sync.Once
 	storeHangs  atomic.Bool
 
@@ -83,10 +84,10 @@ func newResource(s *Server, name string, o replica.ResourceOptions) (*resource, 
 	}
 	cfg := replica.Config{Name: name, Options: o, StrictOrder: s.set.Strict, RecordFailures: s.set.StateDir != "", EvictAfter: s.set.EvictAfter}
 	cfg.ScrubEvery, cfg.RetireAfter = s.scrubEvery(name), s.set.RetireAfter
+	r.startSnapshots()
 	r.loop = newLoop(r, replica.New(cfg, binary.LittleEndian.Uint64(seed[:])))
 	r.bufs = payloads{post: r.loop.post, m: map[replica.Buf]*payload{}}
 	r.loop.call(func(c *replica.Resource) { r.view = c.View() })
-	r.startSnapshots()
 	if r.ring, err = uring.Start(uring.Options{Before: r.loop.hold, After: r.loop.release, Poll: s.set.Poll}); err != nil {
 		s.noRing.Do(func() {
 			s.logf(replica.Notice, "drbd", "%v; drbdd continues without io_uring, which uses more CPU time", err)

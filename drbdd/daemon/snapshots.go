@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,8 +14,9 @@ import (
 	"example.org/classicha.git/internal/snapconfig"
 )
 
-// startSnapshots gives a new resource its Manager, if drbdd.cf names a store for it.
+// startSnapshots gives a new resource its Manager.
 func (r *resource) startSnapshots() {
+	r.temporary = snapshots.NewTemporary(r.snapshotHost())
 	if config, ok := r.s.set.snapshots.Of(r.name); ok {
 		r.snaps.Store(r.newManager(config))
 	}
@@ -52,7 +54,14 @@ func (s *Server) storeIsOpen(line snapconfig.Line) bool {
 }
 
 func (r *resource) newManager(config snapconfig.Config) *snapshots.Manager {
-	return snapshots.New(config, snapshots.Host{
+	return snapshots.New(config, r.snapshotHost())
+}
+
+// manager returns the Manager through which the writes go.
+func (r *resource) manager() *snapshots.Manager { return cmp.Or(r.snaps.Load(), r.temporary) }
+
+func (r *resource) snapshotHost() snapshots.Host {
+	return snapshots.Host{
 		Resource:   r.name,
 		DevDir:     r.s.set.DevDir,
 		StateDir:   r.s.set.StateDir,
@@ -71,36 +80,38 @@ func (r *resource) newManager(config snapconfig.Config) *snapshots.Manager {
 				}
 			})
 		},
-	})
+	}
 }
 
 // showSnapshots passes a changed state of the core to the Manager. It is called in the loop.
-func (r *resource) showSnapshots(m *snapshots.Manager) {
+func (r *resource) showSnapshots() {
 	if n := r.loop.core.Changes(); n != r.snapsSeen {
 		r.snapsSeen = n
-		m.Observe(r.loop.core.View())
-		r.later(r.showBadBlocks)
+		r.manager().Observe(r.loop.core.View())
+		if r.snaps.Load() != nil {
+			r.later(r.showBadBlocks)
+		}
 	}
 }
 
 func (r *resource) showBadBlocks(core *replica.Resource) {
-	r.snaps.Load().ObserveBlocks(core.Undecided)
+	r.manager().ObserveBlocks(core.Undecided)
 }
 
 // wrapDisk sends all writes to a newly opened disk through the snapshot store. Without a store, it invalidates any
 // snapshots that the disk had.
 func (r *resource) wrapDisk(st *store, at *replica.Attach) error {
 	r.firstAttach.Do(func() { r.chooseStore(at) })
-	if m := r.snaps.Load(); m != nil {
-		st.snaps = m.Attach(st.io, st.data, st.meta, at)
-		st.io = st.snaps
-		return nil
+	if r.snaps.Load() == nil {
+		if sealed, err := snapshots.Unseal(st.meta, at); err != nil {
+			return err
+		} else if sealed {
+			r.s.logf(replica.Warn, r.logName(at.Vol), "drbdd.cf no longer has a snapshot-store for this disk, so its snapshots are now invalid")
+		}
 	}
-	sealed, err := snapshots.Unseal(st.meta, at)
-	if sealed && err == nil {
-		r.s.logf(replica.Warn, r.logName(at.Vol), "drbdd.cf no longer has a snapshot-store for this disk, so its snapshots are now invalid")
-	}
-	return err
+	st.snaps = r.manager().Attach(st.io, st.data, st.meta, at)
+	st.io = st.snaps
+	return nil
 }
 
 func (r *resource) snapshots() (*snapshots.Manager, error) {

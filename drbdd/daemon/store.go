@@ -30,7 +30,7 @@ import (
 type store struct {
 	data, meta *disk.Disk
 	io         blockdev.Backend // data, and what lets peers with smaller sectors write to it
-	snaps      *snapshots.Disk  // nil without a snapshot-store; otherwise it is also io
+	snaps      *snapshots.Disk  // nil before the attach; then it is also io
 	sums       *checksums       // nil without a state directory
 	index      metadata.Index
 	where      whereabouts

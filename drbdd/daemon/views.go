@@ -61,25 +61,26 @@ func (r *resource) openView(ctx context.Context, q control.Request) (_ *views.Vi
 	if err != nil {
 		return nil, err
 	}
-	m, err := r.snapshots()
-	if err != nil {
+	name, m := q.Args[0], r.manager()
+	take := func(ctx context.Context) (string, error) { return r.takeSnapshot(ctx, "", snapshots.View) }
+	if name == "now" && q.Options[control.ForDrill] == "yes" {
+		take = m.TakeForDrill
+	} else if _, err := r.snapshots(); err != nil {
 		return nil, err
 	}
 	spec.ScratchDir = filepath.Dir(m.Path())
 	spec.Released = func(s snapstore.Snapshot) {
 		if s.Reason == snapshots.View {
-			// If another view pins the snapshot, that view deletes it. If the store is closed, the next attach does.
-			_ = m.Delete(s.Name)
+			m.Release(s.Name)
 		}
 	}
-	name := q.Args[0]
 	if name == "now" {
-		if name, err = r.takeSnapshot(ctx, "", snapshots.View); err != nil {
+		if name, err = take(ctx); err != nil {
 			return nil, err
 		}
 		defer func() {
 			if err != nil {
-				_ = m.Delete(name) // it is gone already if Open got as far as using it
+				m.Release(name) // it is gone already if Open got as far as using it
 			}
 		}()
 	}

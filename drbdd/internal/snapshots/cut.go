@@ -88,6 +88,9 @@ func (m *Manager) Observe(w replica.View) {
 
 // queueSafetyCut is called with mu held.
 func (m *Manager) queueSafetyCut(reason string) {
+	if m.temporary {
+		return
+	}
 	m.queueCut(context.Background(), "", reason, func(_ string, err error) {
 		if err != nil && !errors.Is(err, errRollingBack) {
 			m.warn("the safety snapshot (%s) could not be taken: %v", reason, err)
@@ -131,7 +134,7 @@ func (m *Manager) Take(ctx context.Context, name, reason string) (string, error)
 	}
 	for _, d := range m.attached() {
 		// This shortens the flush for which writes have to wait.
-		if err := d.data.Sync(); err != nil {
+		if err := (origin{d: d}).Sync(); err != nil {
 			return "", err
 		}
 	}
@@ -175,7 +178,11 @@ func (m *Manager) queueCut(ctx context.Context, name, reason string, done func(s
 			return
 		}
 		defer m.limitDelay()()
-		done(m.create(c, name, reason))
+		name, err := m.create(c, name, reason)
+		if s := m.current.Load(); m.temporary && ctx.Err() != nil { // Nobody would release the snapshot.
+			s.close()
+		}
+		done(name, err)
 	})
 }
 

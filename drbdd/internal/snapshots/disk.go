@@ -2,6 +2,7 @@ package snapshots
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"sync"
@@ -46,7 +47,13 @@ var errSlow = errors.New("a write took more than half of disk-timeout")
 func (d *Disk) Info() blockdev.Info { return d.lower.Info() }
 
 // delayLimit is how long the store may delay a write without getting the disk detached. 0 means no limit.
-func (d *Disk) delayLimit() time.Duration { return time.Duration(d.timeout.Load()) / 2 }
+func (d *Disk) delayLimit() time.Duration {
+	limit := time.Duration(d.timeout.Load()) / 2
+	if d.m.temporary {
+		return min(cmp.Or(limit, temporaryDelay), temporaryDelay)
+	}
+	return limit
+}
 
 // Submit implements blockdev.Backend.
 func (d *Disk) Submit(q *blockdev.Request) {
@@ -55,7 +62,7 @@ func (d *Disk) Submit(q *blockdev.Request) {
 		return
 	}
 	d.m.noticeRollback(q)
-	if q.Flags&blockdev.Repair != 0 {
+	if q.Flags&blockdev.Repair != 0 && (!d.m.temporary || d.session.Load().alive()) {
 		defer d.isolateRepair(q)()
 	}
 	done := q.Done
@@ -162,7 +169,7 @@ func (d *Disk) save(s *session, preserve func() error) error {
 // WriteMeta prepares the writes of a Meta action, and calls write with them. Transactions of the activity log may
 // bypass it, because they only overwrite the log. d may be nil.
 func (d *Disk) WriteMeta(ws []replica.MetaWrite, write func([]replica.MetaWrite) error) error {
-	if d == nil {
+	if d == nil || d.m.temporary {
 		return write(ws)
 	}
 	for _, w := range ws {

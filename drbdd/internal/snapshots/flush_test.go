@@ -30,7 +30,7 @@ func TestOriginAndSealAreFlushed(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer func() { _ = d.Close() }()
-		r.Expect("Sync of the origin", origin{d: &Disk{data: d}}.Sync, "fdatasync disk")
+		r.Expect("Sync of the origin", origin{d: &Disk{m: &Manager{}, data: d}}.Sync, "fdatasync disk")
 		r.Expect("erasing the seal", newSealer(d, &replica.Attach{Super: metadata.Superblock{Magic: metadata.MagicClean}}).erase, "pwrite disk", "fdatasync disk")
 	})
 }

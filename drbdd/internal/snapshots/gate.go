@@ -24,7 +24,7 @@ type waiter struct {
 	operation func(notIdle error)
 }
 
-var errNotIdle = errors.New("earlier writes did not complete within half of disk-timeout")
+var errNotIdle = errors.New("earlier writes did not complete in time")
 
 func newGate() *gate { return &gate{flying: map[*Disk]int{}, changed: make(chan struct{}, 1)} }
 

@@ -39,6 +39,7 @@ type Manager struct {
 	openFile  func() (storeFile, error)
 	peerLimit atomic.Int64 // after which the peer gives up a write; 0 means never
 	gate      *gate
+	temporary bool // see drill.go
 
 	latest  atomic.Pointer[session] // it may not have opened the store
 	current atomic.Pointer[session] // the last one whose snapshots were found valid
@@ -62,6 +63,9 @@ const longestHang = 10 * time.Second
 // hangLimit is how long one system call on the store may take. It is below the time after which the Primary gives up
 // its peer, and below the time after which heartbeatd reports a stalled mirror.
 func (m *Manager) hangLimit() time.Duration {
+	if m.temporary {
+		return temporaryDelay
+	}
 	return min(longestHang, cmp.Or(time.Duration(m.peerLimit.Load())/2, longestHang))
 }
 
@@ -78,11 +82,19 @@ func New(config snapconfig.Config, host Host) *Manager {
 // Attach wraps a disk before at is passed to the core. lower carries out requests on data. A problem with the store shows only
 // in the log and in Status.
 func (m *Manager) Attach(lower blockdev.Backend, data, meta Device, at *replica.Attach) *Disk {
-	d := &Disk{m: m, vol: at.Vol, lower: lower, data: data, sealer: newSealer(meta, at), attachedConsistent: at.Super.Flags.Has(metadata.Consistent)}
+	d := &Disk{m: m, vol: at.Vol, lower: lower, data: data, sealer: &sealer{}, attachedConsistent: at.Super.Flags.Has(metadata.Consistent)}
 	d.size.Store(int64(min(at.Super.LaSizeSect, at.Usable)) * metadata.SectorSize)
 	d.extent.Store(d.size.Load())
 	d.unreliableZeroes = at.UnreliableZeroes
 	m.gate.add(d)
+	if m.temporary {
+		d.sealer.erased.Store(true)
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.disks[d.vol] = d
+		return d
+	}
+	d.sealer = newSealer(meta, at)
 	done := make(chan struct{})
 	m.gate.whenIdle(func(notIdle error) {
 		defer close(done)
@@ -115,7 +127,9 @@ func (m *Manager) detach(d *Disk) {
 	if m.disks[d.vol] == d {
 		delete(m.disks, d.vol)
 	}
-	if m.cut = m.cutOf(m.view); len(m.disks) == 0 {
+	if m.cut = m.cutOf(m.view); m.temporary {
+		d.session.Load().close()
+	} else if len(m.disks) == 0 {
 		m.gate.whenIdle(func(error) {
 			if len(m.attached()) == 0 {
 				m.latest.Load().close()

@@ -32,7 +32,7 @@ func (m *Manager) ready() (*session, error) {
 	}
 	invalid := errors.Is(err, errBypassed) || errors.Is(err, snapstore.ErrInvalid) || errors.Is(err, snapstore.ErrCorrupt)
 	// After an I/O error, the snapshots may still be valid when the file works again.
-	if _, ioError := errors.AsType[syscall.Errno](err); invalid && !ioError {
+	if _, ioError := errors.AsType[syscall.Errno](err); invalid && !ioError && !m.temporary {
 		m.warn("all snapshots were invalid and have been deleted: %v", err)
 		s, err = m.open(disks, (*session).format)
 	}
@@ -40,7 +40,7 @@ func (m *Manager) ready() (*session, error) {
 		s.fail(err)
 		return nil, m.unusable(err)
 	}
-	if s != m.current.Load() {
+	if s != m.current.Load() && !m.temporary {
 		m.host.recordPlace(s.file.Place())
 	}
 	m.storeWorks(s)
@@ -101,7 +101,7 @@ func (s *session) live(start func(*session) error, opened chan<- error) {
 }
 
 func (s *session) options() snapstore.Options {
-	return snapstore.Options{DropFirst: Scheduled, Dropped: s.m.dropped, Repair: s.m.host.Repair, NotCopied: s.m.notCopied, Damaged: func(name string) {
+	return snapstore.Options{DropFirst: Scheduled, Expendable: isDrill, Dropped: s.m.dropped, Repair: s.m.host.Repair, NotCopied: s.m.notCopied, Damaged: func(name string) {
 		if s.alive() { // all reads fail once the session has ended
 			s.m.warn("snapshot %s is damaged: a chunk in %s is unreadable or has a wrong checksum; check the disk of the store", name, s.m.config.Path)
 		}
@@ -110,6 +110,9 @@ func (s *session) options() snapstore.Options {
 
 func (s *session) load() (err error) {
 	m := s.m
+	if m.temporary {
+		return s.formatTemporary()
+	}
 	s.store, err = snapstore.Open(watchedFile{s}, s.options())
 	switch {
 	case errors.Is(err, snapstore.ErrBlank):
@@ -167,6 +170,10 @@ func (s *session) bindAll(disks []*Disk) error {
 
 // bind checks the seal of a disk, and replaces it so that older copies of the disk or the store no longer match.
 func (s *session) bind(d *Disk) error {
+	attach := func() error { return s.store.Attach(d.vol, origin{s, d}, d.size.Load()) }
+	if s.m.temporary {
+		return s.call(attach)
+	}
 	record, err := parseSealRecord(s.store.Seal())
 	if err != nil {
 		return err
@@ -184,7 +191,7 @@ func (s *session) bind(d *Disk) error {
 	} else if s.hasSnapshotOf(d.vol) {
 		return errBypassed
 	}
-	if err := s.call(func() error { return s.store.Attach(d.vol, origin{s, d}, d.size.Load()) }); err != nil {
+	if err := s.call(attach); err != nil {
 		return err
 	}
 	if err := accept(both...); err != nil {

@@ -42,16 +42,23 @@ func (s *session) saved(vol int, off, n int64) bool {
 	return s.alive() && !s.store.NeedsCopy(vol, off, n) && s.store.Err() == nil && s.alive()
 }
 
-// fail ends the session and reports why.
+// fail ends the session and reports why. s may be nil.
 func (s *session) fail(cause error) {
+	if s == nil {
+		return
+	}
 	s.ending.Do(func() {
 		s.m.storeFailed(cause)
 		s.cancel(cause)
 	})
 }
 
-// close ends the session without a report.
-func (s *session) close() { s.ending.Do(func() { s.cancel(errClosed) }) }
+// close ends the session without a report. s may be nil.
+func (s *session) close() {
+	if s != nil {
+		s.ending.Do(func() { s.cancel(errClosed) })
+	}
+}
 
 // failAfter fails the session unless stop is called in time. A limit of 0 means no limit.
 func (s *session) failAfter(limit time.Duration, cause error) (stop func() bool) {
@@ -119,4 +126,9 @@ func (o origin) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-func (o origin) Sync() error { return o.d.data.Sync() }
+func (o origin) Sync() error {
+	if o.d.m.temporary {
+		return nil
+	}
+	return o.d.data.Sync()
+}

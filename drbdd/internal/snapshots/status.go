@@ -24,6 +24,12 @@ type health struct {
 const warningLife = 24 * time.Hour
 
 func (m *Manager) unusable(cause error) error {
+	if m.temporary && errors.Is(cause, errSlow) {
+		cause = errHangs
+	}
+	if m.temporary {
+		return fmt.Errorf("the temporary store in %s cannot be used: %w", m.host.StateDir, cause)
+	}
 	return fmt.Errorf("the store %s cannot be used: %w", m.config.Path, cause)
 }
 
@@ -31,7 +37,9 @@ func (m *Manager) storeFailed(cause error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	failure := m.unusable(cause)
-	if old := m.health.failure; old == nil || old.Error() != failure.Error() {
+	if m.temporary {
+		m.host.Log(replica.Info, "the snapshot of the drill has ended: "+failure.Error())
+	} else if old := m.health.failure; old == nil || old.Error() != failure.Error() {
 		m.host.Log(replica.Alert, fmt.Sprintf("snapshots: %v. The mirror continues without snapshots; after the repair, run drbdadm snapshot-ack %s", failure, m.host.Resource))
 	}
 	m.health.failure = failure

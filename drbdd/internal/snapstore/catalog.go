@@ -126,12 +126,18 @@ func (s *Store) victim() *layer {
 		switch {
 		case l.protected:
 			return 2
+		case s.expendable(l):
+			return -1
 		case l.reason != "" && l.reason == s.options.DropFirst && l.pins == 0:
 			return 0
 		}
 		return 1
 	}
 	return slices.MinFunc(s.index.layers, func(a, b *layer) int { return value(a) - value(b) })
+}
+
+func (s *Store) expendable(l *layer) bool {
+	return !l.protected && s.options.Expendable != nil && s.options.Expendable(l.name, l.reason)
 }
 
 // Delete removes a snapshot. It fails with ErrPinned if the snapshot is open or protected.

@@ -156,7 +156,7 @@ func (s *Store) copyChunks(chunks []oldChunk) error {
 		if s.hasRoom(data, zero) {
 			return s.writeChunks(data, zero, s.marksOfCopies(chunks))
 		}
-		if s.hold.Load() {
+		if s.hold.Load() && !slices.ContainsFunc(s.index.layers, s.expendable) {
 			return ErrFull
 		}
 		if err := s.dropOldest(); err != nil {

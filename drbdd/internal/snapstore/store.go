@@ -78,6 +78,8 @@ type Options struct {
 	NotCopied func(vol int, off, n int64)
 	// DropFirst is the Reason of the snapshots that a full store drops before all others.
 	DropFirst string
+	// Expendable selects the snapshots that are dropped even before those, and in spite of SetHold. It may be nil.
+	Expendable func(name, reason string) bool
 }
 
 // Store is an open snapshot store.

@@ -167,6 +167,19 @@ func TestFullStore(t *testing.T) {
 	wantError(t, err, ErrDropped)
 }
 
+func TestExpendableSnapshotIsDroppedFirst(t *testing.T) {
+	for _, hold := range []bool{false, true} {
+		f := newFixture(t, 4)
+		f.options.Expendable = func(name, _ string) bool { return name == "drill" }
+		f.SetHold(hold)
+		must(t, f.write(0, 3))
+		f.snapshot("drill")
+		must(t, f.write(0, 4))
+		f.wantNames("a")
+		must(t, f.readBack(f.Store))
+	}
+}
+
 func TestRollbackTargetSurvivesInAFullStore(t *testing.T) {
 	f := newFixture(t, 4)
 	f.SetHold(true)

@@ -89,6 +89,9 @@ func (t *tool) view(x target) (int, error) {
 	if t.mountsView() {
 		q.Options["mount"] = "yes"
 	}
+	if os.Getenv("HA_DRILL") == "yes" { // An older drbdadm would refuse an option.
+		q.Options[control.ForDrill] = "yes"
+	}
 	switch {
 	case t.dry:
 		_, err := fmt.Fprintf(t.out, "# would open a view of snapshot %q of %s\n", t.operands[0], x.res.Name)

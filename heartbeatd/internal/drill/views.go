@@ -70,7 +70,7 @@ func (v *views) openResource(ctx context.Context, name string) error {
 	}
 	cmd := exec.CommandContext(ctx, "drbdadm", "view", name, "now", "--json", "--hold")
 	var complaint strings.Builder
-	cmd.Stderr = &complaint
+	cmd.Env, cmd.Stderr = append(cmd.Environ(), "HA_DRILL=yes"), &complaint
 	hold, err := cmd.StdinPipe()
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (v *views) openResource(ctx context.Context, name string) error {
 	}
 	if err := json.NewDecoder(out).Decode(&answer); err != nil || len(answer.Volumes) == 0 {
 		_ = release()
-		return errors.New(cmp.Or(strings.TrimSpace(complaint.String()), "drbdadm view printed no device; the drill needs drbdd with a snapshot-store"))
+		return errors.New(cmp.Or(strings.TrimSpace(complaint.String()), "drbdadm view printed no device; the drill needs drbdd"))
 	}
 	v.closers = append(v.closers, release)
 	for _, a := range answer.Volumes {
