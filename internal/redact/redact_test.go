@@ -27,6 +27,7 @@ var withSecrets = []string{
 	`"password=\"<two words>\"" is not valid`,
 	`password="<never closed>`,
 	`{"user":"u","password":"<x y>"}`,
+	`{"tls.key": "<x>", "db/password": <1234> }`,
 	"password = <x>", "Password: <x>", "Authorization: Bearer <x.y.z>", "X-Api-Key: <x>", "curl -u me:<x> http://host/",
 	"Command 'drbdsetup-84 connect r0 --shared-secret=<x> --protocol=C' failed",
 	`group Svc::password=<x>: start failed ("token=<y>")`,
@@ -39,6 +40,7 @@ var withoutSecrets = []string{
 	"Svc::passive=1::bypass=2::passno=2::keymap=de::use_token=yes::password=", "Svc::password::x", "OCF::keystone::token",
 	"http://host:8080/users/a@b", "http://[::1]:80/a@b", "ssh://root@host", "auth=md5",
 	"packets are signed with another secret: make authkeys the same", "/etc/passwd: no such file",
+	`could not load "/etc/ssl/a.key": Permission denied`, `could not access "server.key": No such file`,
 	"password: not shown; write password=...",
 }
 

@@ -103,6 +103,8 @@ func separator(name, rest string, inPath bool) int {
 	switch {
 	case has("="):
 		return 1
+	case (inPath || strings.HasSuffix(name, ".key")) && has(`": `) && len(rest) > 3 && rest[3] >= 'A' && rest[3] <= 'Z': // a file and its error
+		return 0
 	case has(" = "), has(`": `):
 		return 3
 	case has(`":"`):
