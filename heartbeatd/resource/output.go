@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"example.org/classicha.git/heartbeatd/internal/startlog"
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/wording"
 )
@@ -161,7 +162,7 @@ func Cause(out string) string {
 		return ""
 	}
 	for i, l := range lines {
-		if namesError.MatchString(l) && !emptyGlob.MatchString(l) {
+		if namesError.MatchString(l) && !startlog.Harmless(l) {
 			if strings.HasSuffix(l, ":") && i+1 < len(lines) {
 				l += " " + strings.TrimSpace(lines[i+1])
 			}
@@ -173,8 +174,5 @@ func Cause(out string) string {
 
 // viaSystemctl matches the announcement of a Debian init script, which has no newline before the message of systemctl.
 var viaSystemctl = regexp.MustCompile(`(?m)^\w+ \S+ \(via systemctl\): \S+?\.service([A-Z])`)
-
-// emptyGlob matches the complaint of ls about a pattern without files. The nginx agent causes it on every call.
-var emptyGlob = regexp.MustCompile(`^ls: cannot access .*\*`)
 
 var namesError = regexp.MustCompile(`(?i)\berror\b|\bcannot\b|\bcan't\b|\bcould ?n[o']t\b|\binvalid\b|\bdenied\b|\bno such\b`)

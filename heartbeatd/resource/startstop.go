@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+
+	"example.org/classicha.git/heartbeatd/internal/startlog"
 )
 
 const entityRM = "ResourceManager"
@@ -93,12 +95,10 @@ func (r *Runner) carryOut(ctx context.Context, t target, op string, p program) R
 	if err := r.startable(ctx, t); err != nil {
 		return Result{Path: p.path, Args: p.args, Exit: 1, Err: err}
 	}
+	logs := startlog.Before(startlog.Dir, t.unit)
 	res := r.run(ctx, p)
 	if res.OK() {
-		return r.started(ctx, t, res, p.limit)
+		res = r.started(ctx, t, res, p.limit)
 	}
-	if res.Err == nil {
-		return r.explainStart(ctx, t.unit, res)
-	}
-	return res
+	return r.explainStart(ctx, t.unit, logs, res)
 }
