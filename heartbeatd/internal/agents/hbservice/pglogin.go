@@ -119,10 +119,17 @@ func postgresExchange(c io.ReadWriter, request string) (kind byte, body string, 
 const slotsQuery = `SELECT sum(CASE name WHEN 'max_connections' THEN 1 ELSE -1 END * setting::int) FROM pg_settings ` +
 	`WHERE name IN ('max_connections', 'superuser_reserved_connections', 'reserved_connections')`
 
+// rowHeader is the size of what precedes the first column of a row.
+const rowHeader = 6
+
+func postgresStartup(user, database string) string {
+	const version = "\x00\x03\x00\x00"
+	return postgresMessage("", version+"user\x00"+user+"\x00database\x00"+database+"\x00application_name\x00hb_service\x00search_path\x00pg_catalog\x00\x00")
+}
+
 // loginPostgres opens and ends a session. It fills in slots if that is 0; only a restart changes the number.
 func loginPostgres(c io.ReadWriter, name string, slots *int) (warning error) {
-	const version, rowHeader = "\x00\x03\x00\x00", 6
-	request := postgresMessage("", version+"user\x00"+name+"\x00database\x00postgres\x00application_name\x00hb_service\x00search_path\x00pg_catalog\x00\x00")
+	request := postgresStartup(name, "postgres")
 	for asked := *slots > 0; ; {
 		kind, body, err := postgresExchange(c, request)
 		switch request = ""; {
@@ -145,14 +152,19 @@ func loginPostgres(c io.ReadWriter, name string, slots *int) (warning error) {
 	}
 }
 
-// postgresError classifies an ErrorResponse by its SQLSTATE, because the text may be translated.
-func postgresError(body string) error {
+func errorFields(body string) map[byte]string {
 	fields := map[byte]string{}
 	for field := range strings.SplitSeq(body, "\x00") {
 		if field != "" {
 			fields[field[0]] = field[1:]
 		}
 	}
+	return fields
+}
+
+// postgresError classifies an ErrorResponse by its SQLSTATE, because the text may be translated.
+func postgresError(body string) error {
+	fields := errorFields(body)
 	const cannotConnectNow, noResources, intervention, systemError, internalError = "57P03", "53", "57", "58", "XX"
 	text := fmt.Sprintf("refuses clients: %.100q", fields['M'])
 	switch class := fmt.Sprintf("%.2s", fields['C']); {

@@ -132,6 +132,7 @@ type postgresMemo struct {
 	Refused     uint32   // This is the checksum of the pg_hba.conf with which a login was refused.
 	Closed      progress // It is zero while the server accepts clients.
 	Unconfirmed []string
+	LocalesWork bool
 }
 
 // closedError says why a server rejects every client.
@@ -158,7 +159,15 @@ func (s *postmaster) check(ctx context.Context, host *audit.Host, memo *postgres
 		if idle, stalled := memo.Closed.add(uptime(), s.work(reason)); stalled {
 			return failed, fmt.Sprintf("%s, and has made no progress for %v", reason, idle.Round(time.Second))
 		}
+		if inDrill() { // A drill accepts a warning, but no database has been tested yet.
+			return unknown, string(reason)
+		}
 		return degraded, string(reason)
+	}
+	if err == nil || inDrill() && exitCode(err) == degraded {
+		if code, err := s.databases(ctx, memo); err != nil {
+			return code, err.Error()
+		}
 	}
 	stillWaits := slices.ContainsFunc(s.unconfirmed, func(position string) bool { return slices.Contains(memo.Unconfirmed, position) })
 	memo.Closed, memo.Unconfirmed = progress{}, s.unconfirmed

@@ -47,6 +47,20 @@ func TestPostgresAnswers(t *testing.T) {
 	}
 }
 
+func TestOnlyAnUnusableDatabaseIsAFailure(t *testing.T) {
+	ready := postgresMessage("Z", "I")
+	list := ready + postgresMessage("D", zeros(rowHeader)+"postgres") + postgresMessage("D", zeros(rowHeader)+"shop") + ready
+	for answer, fails := range map[string]bool{list: false, fatal("28000"): false, fatal("55000"): false, postgresMessage("R", "password"): false,
+		fatal("22023"): true, fatal("58P01"): true} {
+		err := checkDatabases(func(database, query string) ([]string, error) {
+			return queryPostgres(canned(map[string]string{"postgres": fatal("3D000"), "template1": list, "shop": answer}[database]), "postgres", database, query)
+		}, allDatabases)
+		if (err != nil) != fails || fails && !strings.Contains(err.Error(), `"shop"`) {
+			t.Errorf("%q: got %v", answer, err)
+		}
+	}
+}
+
 func FuzzLogins(f *testing.F) {
 	for text := range postgresAnswers {
 		f.Add(text)
@@ -57,6 +71,7 @@ func FuzzLogins(f *testing.F) {
 		if loginPostgres(canned(text), "postgres", new(0)) == nil && !strings.Contains(text, "Z") {
 			t.Error("a login succeeds without ReadyForQuery")
 		}
+		_, _ = queryPostgres(canned(text), "postgres", "shop", allDatabases)
 		_ = loginMySQL(canned(text))
 		parseHBA(text).trusts("postgres")
 		parseHBA(text).rejectsNetwork()
