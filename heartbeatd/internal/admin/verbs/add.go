@@ -291,7 +291,7 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 		return err
 	}
 	change.Show(a.Session, current, next)
-	for _, note := range slices.Concat(s.Notes(), s.Job.Hints()) {
+	for _, note := range slices.Concat(s.Notes(), syncfsNote(s.Job), s.Job.Hints()) {
 		a.Printf("Note: %s", note)
 	}
 	losses := s.Losses()

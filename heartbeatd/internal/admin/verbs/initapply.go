@@ -195,7 +195,7 @@ func (i *initializing) showSteps(s *storage.State, steps []storage.Step) {
 	for n, step := range provision.Steps(steps, nil) {
 		i.Printf("%3d. %s", n+1, step.Text)
 	}
-	for _, note := range slices.Concat(s.Notes(), s.Job.Hints()) {
+	for _, note := range slices.Concat(s.Notes(), syncfsNote(s.Job), s.Job.Hints()) {
 		i.Printf("Note: %s", note)
 	}
 	for _, loss := range s.Losses() {

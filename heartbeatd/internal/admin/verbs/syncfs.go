@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/resource"
 )
@@ -39,6 +40,16 @@ func postgresMounts(g cluster.GroupView) (mounts []string) {
 			return mounts
 		} else if spec.FS.Dir != "" {
 			mounts = append(mounts, spec.FS.Dir)
+		}
+	}
+	return nil
+}
+
+// syncfsNote puts useSyncfs into a plan. Its steps are known only when the server runs.
+func syncfsNote(job *storage.Job) []string {
+	for _, s := range job.Services {
+		if row := services.Find(s.Word); row != nil && row.Name == "postgresql" && job.Disk != "" {
+			return []string{"At the end, ALTER SYSTEM sets " + syncMethod + " = syncfs, unless you have chosen a value."}
 		}
 	}
 	return nil
