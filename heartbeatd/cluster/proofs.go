@@ -25,8 +25,9 @@ type ProofView struct {
 	AgeMS *int64    `json:"age_ms,omitempty"` // It is set together with At.
 	Text  string    `json:"text"`             // It never contains the output of a program.
 
-	Mounts []string `json:"mounts,omitempty"` // The proof storage tests these file systems.
-	Ports  []uint16 `json:"ports,omitempty"`  // The proof reachable tests these TCP ports.
+	Mounts []string  `json:"mounts,omitempty"` // The proof storage tests these file systems.
+	Ports  []uint16  `json:"ports,omitempty"`  // The proof reachable tests these TCP ports.
+	Tested time.Time `json:"tested,omitzero"`  // The proof failover rests on the standby drill that ended at this time.
 }
 
 // CheckedAt returns the time since which all monitors of group g have passed a check on this node.

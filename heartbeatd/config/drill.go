@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // This file is the directive drill of haext.cf.
@@ -22,6 +24,14 @@ type DrillLine struct {
 	Every   time.Duration
 	Timeout time.Duration
 	Skip    []Word
+	Auto    bool // A drill also follows each change.
+
+	options string
+}
+
+// For returns the line with which a group keeps these options.
+func (l DrillLine) For(group string) string {
+	return strings.TrimSpace("drill " + group + " " + l.options)
 }
 
 // Scheduled reports whether the daemon starts the drill.
@@ -53,11 +63,33 @@ func (c *Config) DrillOf(group int) Drill {
 			}
 		}
 	}
+	if d.Auto = d.Auto && c.suitsDrills(d); d.Auto && !d.Scheduled() {
+		d.Every = 24 * time.Hour
+	}
 	return d
 }
 
+// suitsDrills reports whether this node may run a group, and whether a sandbox can contain its storage and its services.
+func (c *Config) suitsDrills(d Drill) (testsSomething bool) {
+	g := c.Resources.Groups[d.Group]
+	if slices.ContainsFunc(c.Prefer, func(p Prefer) bool {
+		return p.Group == d.Group && p.Only && g.Home != c.HA.Node && !slices.Contains(p.Nodes, c.HA.Node)
+	}) {
+		return false
+	}
+	for i, r := range g.Resources {
+		if s := r.Spec(); (s.Kind == catalog.Service || s.Kind.IsStorage()) && !slices.Contains(d.Skipped, i) {
+			if s.NoDrill != "" || slices.Contains(c.RunsEverywhere, r.Raw) {
+				return false
+			}
+			testsSomething = true
+		}
+	}
+	return testsSomething || len(d.Skipped) > 0 // That drill replaces a failed result.
+}
+
 func parseDrill(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings) {
-	const usage = "write drill GROUP|all [at=HH:MM|every=TIME] [timeout=TIME] [skip=RESOURCE], as in: drill all at=03:30"
+	const usage = "write drill GROUP|all [auto=yes|no] [at=HH:MM|every=TIME] [timeout=TIME] [skip=RESOURCE], as in: drill all auto=yes"
 	w := words(rest.text, " \t", rest.col)
 	if len(w) < 2 {
 		return nil, extFail(at(rest), "drill: a group and at least one option are required", usage)
@@ -69,6 +101,7 @@ func parseDrill(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings) 
 		}
 		args = append(args, option.text)
 	}
+	l.options = strings.Join(args[1:], " ")
 	e.Drills = append(e.Drills, l)
 	return args, nil
 }
@@ -91,6 +124,8 @@ func (l *DrillLine) set(option Word) string {
 		return extTime(func(*Ext) *time.Duration { return &l.Every }, time.Minute)(nil, value)
 	case name == "timeout":
 		return extTime(func(*Ext) *time.Duration { return &l.Timeout }, time.Second)(nil, value)
+	case name == "auto" && (strings.EqualFold(value, "yes") || strings.EqualFold(value, "no")):
+		l.Auto = strings.EqualFold(value, "yes")
 	case name == "skip" && value != "":
 		l.Skip = append(l.Skip, Word{value, option.Pos})
 	default:

@@ -43,6 +43,8 @@ type MediumStatus struct {
 //	reload            as SIGHUP, but a refusal is the reply
 //	refresh           the state of the mirrors is read again
 //	obstacles         why this standby could not start a group now, by its key
+//	yield-drill       an automatic standby drill ends, unless the caller is that drill
+//	read-drills       the results of the standby drills are read
 //	plan [DIR]        what a reload would do, with the files in DIR if that is given
 //	files             the files in use, by name
 //	takegroup, givegroup KEY MARK CALLER   as ResourceManager, see byhand.go
@@ -129,6 +131,12 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		return nil, d.command(ctx, func() error { return nil }) // The loop takes the new state before the next request.
 	case "obstacles":
 		return public(d.secrets, d.obstacles(ctx)), nil
+	case "yield-drill":
+		d.drills.watch.Load().Yield(ctx, p.PID)
+		return nil, nil
+	case "read-drills":
+		d.drills.watch.Load().Refresh(ctx)
+		return nil, d.command(ctx, func() error { return nil })
 	case "plan":
 		return d.previewReload(args)
 	case "files":

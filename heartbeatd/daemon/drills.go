@@ -1,35 +1,30 @@
 package daemon
 
 import (
-	"bufio"
 	"context"
-	"os/exec"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/internal/drillwatch"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
 	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/internal/pace"
-	"example.org/classicha.git/internal/proc"
 )
 
-// This file is the daemon's part of hb_drill --standby: it runs the schedule, shows the results, and keeps a drill out of
+// This file is the daemon's part of hb_drill --standby: it connects package drillwatch, and keeps a drill out of
 // the cluster's way.
 
 const (
-	readDrillsEvery = 2 * time.Second
 	// abortDrillLimit is the most that a drill can delay a failover.
 	abortDrillLimit = 2 * time.Second
 )
 
 type drills struct {
-	views  atomic.Pointer[[]cluster.DrillView]
-	strays sync.Map // whether each resource, by its word, ran here when it was last asked without a drill
+	watch  atomic.Pointer[drillwatch.Watch] // nil on a single node
+	files  atomic.Uint32                    // counts the changes of the compared files
+	strays sync.Map                         // whether each resource, by its word, ran here when it was last asked without a drill
 }
 
 // abortDrill precedes every start and stop. A script that looks for its process by name would find the drill's.
@@ -76,89 +71,20 @@ func (d *Daemon) recallDrills() {
 	}
 }
 
-// watchDrills reads the results from their files, so a drill that an operator has started counts like a scheduled one.
 func (d *Daemon) watchDrills() {
-	trackers := make([]*drillstate.Tracker, len(d.groups))
-	for i := range trackers {
-		trackers[i] = &drillstate.Tracker{Group: d.conf.Resources.Groups[i], Drill: d.conf.DrillOf(i)}
-	}
-	var (
-		reported []cluster.Trouble
-		running  *drillstate.Tracker
-		attempts = make(chan drillstate.Result, 1)
-	)
-	for d.view.Load() == nil && d.ctx.Err() == nil {
-		pace.Sleep(d.ctx, 20*time.Millisecond)
-	}
-	for d.ctx.Err() == nil {
-		if troubles := d.readDrills(trackers); !slices.Equal(troubles, reported) {
-			reported = troubles
-			d.post(cluster.HostTroubles{Source: "drill", List: troubles})
-		}
-		if t := drillstate.MostDue(time.Now(), trackers); t != nil && running == nil && drillstate.LockIn(d.paths.Run).Holder() == 0 {
-			running = t
-			d.spawn(func() { attempts <- d.runDrill(t.Group.Home + "/" + d.secrets.Text(t.Group.Key)) })
-		}
-		select {
-		case attempt := <-attempts:
-			d.readDrills(trackers) // A new result would erase the attempt.
-			running.Attempted(attempt)
-			running = nil
-		case <-time.After(readDrillsEvery):
-		case <-d.ctx.Done():
-		}
-	}
-}
-
-func (d *Daemon) readDrills(trackers []*drillstate.Tracker) (troubles []cluster.Trouble) {
-	var views []cluster.DrillView
-	for _, t := range trackers {
-		last, err := drillstate.FileOf(d.paths.Run, t.Group).Load()
-		now := time.Now()
-		t.Observe(now, d.view.Load(), last, err)
-		troubles = append(troubles, t.Troubles(now, d.conf.HA.Node)...)
-		if view, ok := t.View(now); ok {
-			views = append(views, view)
-		}
-	}
-	d.drills.views.Store(&views)
-	return troubles
-}
-
-// runDrill runs hb_drill --standby and logs its output. The result is zero if the command has stored a verdict.
-func (d *Daemon) runDrill(group string) drillstate.Result {
-	notRun := func(why string) drillstate.Result {
-		return drillstate.Result{Outcome: drillstate.NotRun, Reason: why, Ended: time.Now()}
-	}
-	cmd := exec.CommandContext(d.ctx, "/proc/self/exe", "--standby", "--", group)
-	cmd.Args[0], cmd.Env = "hb_drill", childEnv(d.conf, d.paths)
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		return notRun(err.Error())
-	}
-	cmd.Stderr = cmd.Stdout
-	if err := d.starter.Start(cmd); err != nil {
-		return notRun(err.Error())
-	}
-	defer context.AfterFunc(d.ctx, func() { _ = out.Close() })()
-	last := "hb_drill printed nothing"
-	for lines := bufio.NewScanner(out); lines.Scan(); {
-		last = d.cleanOutput(lines.Text())
-		d.log.Infof("hb_drill: %s", last)
-	}
-	_ = proc.Wait(d.ctx, cmd)
-	word, reason, _ := strings.Cut(last, ": ")
-	switch outcome := drillstate.Outcome(word); outcome {
-	case drillstate.Passed, drillstate.Incomplete, drillstate.Failed:
-		return drillstate.Result{}
-	case drillstate.NotRun, drillstate.Aborted:
-		return drillstate.Result{Outcome: outcome, Reason: reason, Ended: time.Now()}
-	}
-	return notRun("hb_drill ended after: " + last)
+	w := drillwatch.New(d.conf, drillwatch.Node{
+		RunDir: d.paths.Run, StateDir: d.paths.State, Env: childEnv(d.conf, d.paths), Start: d.starter.Start,
+		View: d.view.Load, Redact: d.secrets.Text, Files: d.drills.files.Load,
+		VerbRuns: func() bool { return notedMachine{d}.VerbRuns("") },
+		Log:      func(line string) { d.log.Infof("hb_drill: %s", d.cleanOutput(line)) },
+		Report:   func(list []cluster.Trouble) { d.post(cluster.HostTroubles{Source: "drill", List: list}) },
+	})
+	d.drills.watch.Store(w)
+	d.spawn(func() { w.Run(d.ctx) })
 }
 
 func (d *Daemon) viewDrills(v *cluster.View) {
-	if views := d.drills.views.Load(); views != nil {
-		v.Drills = *views
+	if w := d.drills.watch.Load(); w != nil {
+		v.Drills, d.proofs.tracker.VerbRuns = w.Exchange(func(g int) (uint32, bool) { return d.proofs.tracker.OwnerFacts(time.Now(), g) })
 	}
 }

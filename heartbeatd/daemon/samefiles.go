@@ -68,6 +68,7 @@ func (d *Daemon) scanFiles(child *samefiles.Process, r samefiles.Request) {
 		}
 		if changed != nil {
 			manifests = changed
+			d.drills.files.Add(1)
 		}
 		if changed != nil || current != keys.Current {
 			current = keys.Current

@@ -271,7 +271,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	if d.fileKeys.Store(d.conf.Keys); len(ha.Nodes) > 1 && !d.opt.noManage {
 		d.spawn(d.watchFiles)
 		d.recallDrills()
-		d.spawn(d.watchDrills)
+		d.watchDrills()
 	}
 	if d.opt.handover != nil || d.opt.crashed != nil {
 		d.spawn(d.noteUnread)

@@ -33,12 +33,15 @@ var drillOptions = getopt.Table{
 	{Letter: 'y', Name: "yes", Help: "perform the switchover"},
 	{Name: "standby", Help: "start the group in a sandbox on this node, and leave the service alone"},
 	{Name: "forget", Help: "with --standby: only delete the last result and its warning"},
+	{Name: "quick", Help: "with --standby: do not check the whole file system"},
+	{Name: "confirm", Help: "with --standby: repeat a failed drill before it counts"},
+	{Name: "json", Help: "with --standby: print the last line as JSON"},
 	{Letter: 'h', Name: "help", Help: "show this help"},
 	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
 }
 
 var drillUsageText = `usage: hb_drill [--url=URL | --tcp=[HOST:]PORT] [--wait=TIME] [--back] [-y] [GROUP]
-       hb_drill --standby [--forget] [GROUP]
+       hb_drill --standby [--quick] [--confirm] [--json] [--forget] [GROUP]
 Tests a switchover. Run it on the standby: this node takes a group over from the peer and reports the outage.
 Without -y, hb_drill only checks that the cluster is ready. GROUP is a group's name, or a resource or virtual IP that only it has.
 With --standby, nothing moves: this node starts and checks an isolated copy of the group on a snapshot of its data.
@@ -84,7 +87,8 @@ func HbDrill(args []string, stdout, stderr io.Writer) int {
 // HbDrillAt is HbDrill for the daemon that uses these directories.
 func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int {
 	d := &drill{socket: places.Run + "/ctl", wait: time.Minute, stdout: stdout, stderr: stderr}
-	var yes, back, standby, forget bool
+	var yes, back, standby bool
+	var standbyOptions []string
 	switchoverOption := ""
 	p := drillOptions.Command("hb_drill", drillUsageText, args, stdout, stderr)
 	for o := range p.Options {
@@ -94,8 +98,8 @@ func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int 
 		switch {
 		case o.Long == "standby":
 			standby = true
-		case o.Long == "forget":
-			forget = true
+		case slices.Contains([]string{"forget", "quick", "confirm", "json"}, o.Long):
+			standbyOptions = append(standbyOptions, o.Long)
 		case o.Short == 'y':
 			yes = true
 		case o.Long == "back":
@@ -123,8 +127,8 @@ func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int 
 	if standby && switchoverOption != "" {
 		return p.Refuse("--%s is for a switchover; --standby uses the monitor and drill lines of haext.cf", switchoverOption)
 	}
-	if forget && !standby {
-		return p.Refuse("--forget needs --standby")
+	if len(standbyOptions) > 0 && !standby {
+		return p.Refuse("--%s needs --standby", standbyOptions[0])
 	}
 	if words := p.Operands(); len(words) > 1 {
 		return p.Refuse("unexpected argument %q; name only one group", words[1])
@@ -140,7 +144,7 @@ func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int 
 		return drillNot
 	}
 	if standby {
-		return d.onStandby(v, places, forget)
+		return d.onStandby(v, places, standbyOptions)
 	}
 	if len(v.FenceDevices) > 0 && os.Geteuid() == 0 {
 		v.FenceDevices = testFenceDevices(places, d.socket, v.FenceDevices)

@@ -129,3 +129,16 @@ func TestStandbyDrillOnSchedule(t *testing.T) {
 	p.expect("hb_mon --metrics", 0, `result="incomplete"} 1`)
 	p.expect("hb_drill --standby", 4, "SKIP  Delay::0: haext.cf excludes it")
 }
+
+func TestAutomaticDrillGivesWayToTheOperator(t *testing.T) {
+	t.Parallel()
+	p := newDrillPair(t, "", "drill all auto=yes\n")
+	p.expect("touch /etc/ha.d/hangs", 0, "")
+	p.await("pgrep -cfx 'sleep 600'", "1")
+	p.expect("hb_mon -s", 0, "OK: ")
+	p.expect("ps -o nice= -p $(pgrep -fx 'sleep 600')", 0, "10")
+	p.expect("mv /etc/ha.d/hangs /etc/ha.d/broken; hb_drill --standby", 3, `"drill shop auto=yes skip=app"`)
+	p.expect("hb_mon -s", 1, "app.conf is missing")
+	p.expect("rm /etc/ha.d/broken; touch /etc/ha.d/repaired", 0, "")
+	p.await("hb_mon -s", "OK: ")
+}

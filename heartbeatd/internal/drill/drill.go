@@ -73,6 +73,7 @@ func (s *session) conclude(outcome drillstate.Outcome, reason string) {
 func (s *session) interrupt(ctx context.Context, outcome drillstate.Outcome, reason string) {
 	if timedOut(ctx) {
 		outcome, reason = drillstate.Failed, fmt.Sprintf("%s did not finish within the drill's timeout of %v", s.doing, s.job.Timeout)
+		s.result = cmp.Or(s.result, drillstate.Result{Outcome: outcome, Reason: reason, Fault: drillstate.Timeout})
 	}
 	s.conclude(outcome, reason)
 }
@@ -176,7 +177,7 @@ func (s *session) note(e event) {
 		s.conclude(drillstate.Passed, "")
 		return
 	case failed:
-		s.conclude(drillstate.Failed, text)
+		s.result = cmp.Or(s.result, drillstate.Result{Outcome: drillstate.Failed, Reason: text, Fault: e.Fault})
 	case skipped:
 		s.skipped = append(s.skipped, e.Subject)
 	default:

@@ -12,13 +12,15 @@ import (
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
-// Job is all that the processes of a drill need to know. The caller of Plan sets the first three fields.
+// Job is all that the processes of a drill need to know. The caller of Plan sets the first four fields.
 type Job struct {
 	Lock  drillstate.Lock
 	HaDir string
 	Env   []string // of the resource scripts
+	Quick bool     // The file systems are not checked.
 
 	Node                  string
+	Line                  string // This is the drill line of the group, to which skip= can be added.
 	Timeout, StartTimeout time.Duration
 	Steps                 []step
 	Sandbox               sandbox.Spec
@@ -37,6 +39,7 @@ type step struct {
 func Plan(c *config.Config, group int) Job {
 	settings := c.DrillOf(group)
 	job := Job{Node: c.HA.Node, Timeout: settings.Timeout, StartTimeout: c.Ext.StartTimeout}
+	job.Line = settings.For(c.Resources.Groups[group].Label())
 	job.Sandbox.Stubs = []string{"heartbeat", "drbd", "drbdd"}
 	for i, r := range resource.FromConfig(c.Resources.Groups[group]).Resources {
 		s := step{Resource: r, Spec: r.Spec(), Skip: r.Spec().NoDrill}

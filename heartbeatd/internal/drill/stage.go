@@ -38,7 +38,8 @@ type event struct {
 	Kind          kind
 	Subject, Text string
 	Output        []string
-	Claims        []sandbox.Claim // of a drill that has finished
+	Fault         drillstate.Fault // of a step that has failed
+	Claims        []sandbox.Claim  // of a drill that has finished
 }
 
 // send ignores an error, which means that the reader has died and this process is being killed.

@@ -51,6 +51,9 @@ func Delegate(ctx context.Context, pid int, name string) (string, error) {
 	dir := cgroupRoot + strings.TrimSpace(strings.TrimPrefix(line, "0::"))
 	created := strings.HasSuffix(dir, "/"+unit)
 	if created {
+		for _, weight := range []string{"/cpu.weight", "/io.weight"} { // They exist only if the host uses these controllers.
+			_ = os.WriteFile(dir+weight, []byte("10"), 0)
+		}
 		err = os.WriteFile(dir+"/cgroup.procs", []byte(strconv.Itoa(pid)), 0)
 	}
 	_ = input.Close()

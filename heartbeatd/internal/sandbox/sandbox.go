@@ -80,6 +80,7 @@ func Boot(s Spec, payload *exec.Cmd, absent func(mountPoint, why string)) error 
 	if err := dropCapabilities(); err != nil {
 		return fmt.Errorf("drop capabilities: %w", err)
 	}
+	lowerPriority()
 	if err := payload.Start(); err != nil {
 		return err
 	}
@@ -91,6 +92,14 @@ func Boot(s Spec, payload *exec.Cmd, absent func(mountPoint, why string)) error 
 			return errors.New("the program in the sandbox has ended")
 		}
 	}
+}
+
+// lowerPriority is inherited by all programs that this thread starts. It is not the lowest, because a starved process
+// can hold a lock of the kernel that a failover needs.
+func lowerPriority() {
+	const nice, whoProcess, lowestBestEffort = 10, 1, 2<<13 | 7
+	_ = unix.Setpriority(unix.PRIO_PROCESS, 0, nice)
+	_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, whoProcess, 0, lowestBestEffort)
 }
 
 // hostCapabilities act on parts of the kernel that have no namespace.

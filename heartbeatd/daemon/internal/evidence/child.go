@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/internal/drill/stamp"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/internal/mounts"
 )
@@ -60,6 +61,7 @@ func examine(dir string, write bool) proof.Space {
 	if !write {
 		return s
 	}
+	s.Settings = stamp.OfSettings(dir) // The write then commits the journal, so the standby has what the stamp covers.
 	switch err := writeBlock(dir); {
 	case err == nil, errors.Is(err, unix.ENOTDIR): // A bind mount may be a single file.
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):

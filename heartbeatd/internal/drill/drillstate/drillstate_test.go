@@ -18,7 +18,7 @@ func TestNightlySchedule(t *testing.T) {
 	at := func(day, hour, minute int, wantDue bool, wantTrouble string) time.Time {
 		t.Helper()
 		now := time.Date(2026, 1, day, hour, minute, 0, 0, time.FixedZone("local", 7200))
-		tracker.Observe(now, v, last, nil)
+		tracker.Observe(now, v, Inputs{}, last, nil)
 		var texts []string
 		for _, trouble := range tracker.Troubles(now, "b") {
 			texts = append(texts, trouble.Text)

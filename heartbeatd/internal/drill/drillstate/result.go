@@ -3,6 +3,7 @@
 package drillstate
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -33,13 +34,41 @@ const (
 // Verdicts are the outcomes that say something about the service. Only they replace the stored result.
 var Verdicts = []Outcome{Passed, Incomplete, Failed}
 
+// Fault is the kind of a failure. It is empty for a fault of the node's configuration, and for a conflict with the host.
+type Fault string
+
+// The faults.
+const (
+	Service    Fault = "service" // A start or a check has failed in time.
+	Timeout    Fault = "timeout"
+	FileSystem Fault = "fsck"
+)
+
 // Result is the end of one drill. The zero value means that there has been none.
 type Result struct {
 	Outcome Outcome   `json:"result"`
 	Reason  string    `json:"reason,omitempty"`
 	Ended   time.Time `json:"ended"`
 	TookMS  int64     `json:"took_ms"`
+	Fault   Fault     `json:"fault,omitempty"`
+	// FullFrom is set by a drill that has not checked the file systems. The schedule counts from then instead of Ended.
+	FullFrom time.Time `json:"full_from,omitzero"`
 }
+
+// Worked reports whether all that was tested has worked.
+func (r Result) Worked() bool { return r.Outcome == Passed || r.Outcome == Incomplete }
+
+// QuickAfter marks the result of a drill that has not checked the file systems.
+func (r Result) QuickAfter(previous Result) Result {
+	r.FullFrom = cmp.Or(previous.FullFrom, previous.Ended, r.Ended)
+	return r
+}
+
+func (r Result) took() time.Duration { return time.Duration(r.TookMS) * time.Millisecond }
+func (r Result) began() time.Time    { return r.Ended.Add(-r.took()) }
+
+// pause keeps the repetitions of a long drill from occupying the node.
+func (r Result) pause(least time.Duration) time.Duration { return max(least, 10*r.took()) }
 
 // File holds the last result of one group on this node. Each result is stored twice: in the state directory to survive a
 // reboot, and in the runtime directory, which the daemon can poll without hanging on a failed disk.

@@ -15,7 +15,7 @@ import (
 
 // The kinds of problems.
 const (
-	KindFailed = "drill_failed"
+	KindFailed = cluster.KindDrillFailed
 	KindMissed = "drill_missed"
 )
 
@@ -25,7 +25,7 @@ const (
 	// retryPause follows a drill that ended without a verdict.
 	retryPause = 10 * time.Minute
 	// missedAfter is how long a due drill may be prevented before that is a problem.
-	missedAfter = time.Hour
+	missedAfter, autoMissedAfter = time.Hour, 24 * time.Hour
 )
 
 // Obstacle returns why the node of v must not begin or continue a drill of the group with this index, or "".
@@ -60,33 +60,61 @@ type Tracker struct {
 	standbySince time.Time // zero while this node owns the group
 	readySince   time.Time // zero while there is an obstacle
 	obstacle     string
-	attempt      Result // the last scheduled drill, if it left no verdict
+	attempt      Result // the last scheduled drill, unless another has left a verdict since
+	futile       int    // so many attempts in a row could not run
+
+	role        role
+	stamps      [3]uint32
+	needed      time.Time // of the last change; a drill must begin after it
+	neededSince time.Time // of the first change that no drill has covered, or zero
+	spent       time.Time // each drill moves it ahead; see burst
+	outranked   bool      // the group has really started here, and nothing has changed since
 }
 
 // Observe takes the cluster state, and what File.Load has returned.
-func (t *Tracker) Observe(now time.Time, v *cluster.View, last Result, unreadable error) {
-	if !last.Ended.Equal(t.last.Ended) {
+func (t *Tracker) Observe(now time.Time, v *cluster.View, in Inputs, last Result, unreadable error) {
+	if !last.Ended.Equal(t.last.Ended) && !last.Ended.Equal(t.attempt.Ended) {
 		t.attempt = Result{}
 	}
 	t.last, t.unreadable, t.obstacle = last, unreadable, Obstacle(v, t.Drill.Group)
+	if t.Drill.Auto {
+		t.obstacle = cmp.Or(Wait(v, t.Drill.Group), in.Busy)
+	}
 	t.standbySince, t.readySince = cmp.Or(t.standbySince, now), cmp.Or(t.readySince, now)
 	if t.obstacle != "" {
 		t.readySince = time.Time{}
 	}
-	if t.Drill.Group < len(v.Groups) && v.Groups[t.Drill.Group].Owner == v.Node {
-		t.standbySince, t.attempt = time.Time{}, Result{}
+	t.observeChanges(now, in.Stamps)
+	if t.Drill.Group >= len(v.Groups) {
+		return
+	}
+	g := v.Groups[t.Drill.Group]
+	if t.observeRole(now, v, g); g.Owner == v.Node || g.Disabled {
+		t.standbySince, t.attempt, t.neededSince, t.needed = time.Time{}, Result{}, now, now
 	}
 }
 
-// Attempted records that a scheduled drill has ended without storing a verdict.
-func (t *Tracker) Attempted(r Result) { t.attempt = r }
+// Attempted records the end of a scheduled drill.
+func (t *Tracker) Attempted(r Result) {
+	if t.attempt, t.futile = r, t.futile+1; r.Outcome != NotRun {
+		t.futile = 0
+	}
+}
 
 // next is when the next drill is due. It is zero without a schedule, and on the active node.
 func (t *Tracker) next(now time.Time) time.Time {
+	full := t.nextFull(now)
+	if quick := t.nextQuick(); !quick.IsZero() && quick.Before(full) {
+		return quick
+	}
+	return full
+}
+
+func (t *Tracker) nextFull(now time.Time) time.Time {
 	if t.standbySince.IsZero() || !t.Drill.Scheduled() {
 		return time.Time{}
 	}
-	last := t.last.Ended
+	last := cmp.Or(t.last.FullFrom, t.last.Ended)
 	if last.After(now) { // The clock was set back.
 		last = time.Time{}
 	}
@@ -120,17 +148,26 @@ func MostDue(now time.Time, trackers []*Tracker) (first *Tracker) {
 
 func (t *Tracker) due(now time.Time) bool {
 	next := t.next(now)
-	if next.IsZero() || t.readySince.IsZero() {
+	if next.IsZero() || t.readySince.IsZero() || now.Before(next) {
 		return false
 	}
-	return !now.Before(next) && now.Sub(t.readySince) >= settleTime && now.Sub(t.attempt.Ended) >= retryPause
+	if t.Drill.Auto {
+		return t.rested(now)
+	}
+	return now.Sub(t.readySince) >= settleTime && (t.attempt.Ended.Equal(t.last.Ended) || now.Sub(t.attempt.Ended) >= retryPause)
 }
 
 // View returns the group's entry in the status. A group without a schedule and a result has none.
 func (t *Tracker) View(now time.Time) (cluster.DrillView, bool) {
+	reason := t.last.Reason
+	if t.Refuted() {
+		reason += " (but a real start has worked, and nothing has changed since)"
+	} else if t.last.Outcome == "" {
+		reason = t.attempt.Reason
+	}
 	return cluster.DrillView{
-		Group: t.Group.Key, Home: t.Group.Home, Result: cmp.Or(string(t.last.Outcome), "none"), Reason: t.last.Reason,
-		Ended: t.last.Ended, TookMS: t.last.TookMS, Next: t.next(now),
+		Group: t.Group.Key, Home: t.Group.Home, Result: cmp.Or(string(t.last.Outcome), "none"), Reason: reason,
+		Ended: t.last.Ended, TookMS: t.last.TookMS, Next: t.next(now), Auto: t.Drill.Auto, Tested: t.tested(now),
 	}, t.Drill.Scheduled() || t.last.Outcome != ""
 }
 
@@ -142,17 +179,24 @@ func (t *Tracker) Troubles(now time.Time, node string) (list []cluster.Trouble) 
 	add := func(kind, text, output string) {
 		found := problem.Trouble{Node: node, Kind: kind, Subject: t.Group.Key,
 			Text: fmt.Sprintf("the standby drill of %s on %s %s", redact.Text(t.Group.Label()), node, text)}
-		list = append(list, cluster.Trouble(found.Quote(": ", output).Advise(problem.InBrackets, "run hb_drill --standby there")))
+		if found = found.Quote(": ", output); kind == KindMissed { // The cause of a failure needs all the room.
+			found = found.Advise(problem.InBrackets, "run hb_drill --standby there")
+		}
+		list = append(list, cluster.Trouble(found))
 	}
-	if t.last.Outcome == Failed {
+	limit := missedAfter + t.Drill.Timeout
+	if t.Drill.Auto {
+		limit = autoMissedAfter
+	}
+	if t.last.Outcome == Failed && !t.Refuted() {
 		add(KindFailed, "failed "+roughAge(now.Sub(t.last.Ended)), t.last.Reason)
 	}
 	switch next := t.next(now); {
 	case t.unreadable != nil:
 		add(KindMissed, "has an unknown result", t.unreadable.Error())
-	case t.attempt.Outcome == NotRun:
+	case t.attempt.Outcome == NotRun && !t.Drill.Auto:
 		add(KindMissed, "could not run", t.attempt.Reason)
-	case !next.IsZero() && now.Sub(next) > missedAfter+t.Drill.Timeout:
+	case !next.IsZero() && now.Sub(next) > limit:
 		add(KindMissed, "was due "+roughAge(now.Sub(next)), cmp.Or(t.obstacle, t.attempt.Reason, "it has not finished yet"))
 	}
 	return list

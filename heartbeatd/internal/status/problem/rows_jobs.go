@@ -2,14 +2,15 @@ package problem
 
 var drills = []Row{
 	{
-		Kind: "drill_failed", Severity: Warning, Runbook: "the-standby-is-not-ready",
+		Kind: "drill_failed", Severity: Warning, Traits: Foresight, Runbook: "the-standby-is-not-ready",
 		Next:   []Step{drillAgain},
 		Manual: "The node's last standby drill has failed, so a failover to the node would probably fail too.",
 	},
 	{
-		Kind: "drill_missed", Severity: Warning, Runbook: "the-standby-is-not-ready",
-		Next:   []Step{drillAgain},
-		Manual: "A scheduled drill could not run, or is late by more than an hour plus its timeout, or the stored result cannot be read.",
+		Kind: "drill_missed", Severity: Warning, Traits: Foresight | Advisory, Runbook: "the-standby-is-not-ready",
+		Next: []Step{drillAgain},
+		Manual: `An automatic drill has been due for a day, or the stored result cannot be read.
+Without \fBauto=yes\fR, a scheduled drill could not run, or is late by more than an hour plus its timeout.`,
 	},
 }
 

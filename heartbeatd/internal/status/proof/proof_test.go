@@ -26,7 +26,8 @@ type pair struct {
 	blocks                  map[string]bool // These nodes' firewalls block the port at their own address.
 	resets                  bool            // The standby's firewall answers like a closed port.
 	fenceAge                time.Duration
-	silent                  bool // The standby's report no longer changes.
+	silent                  bool                // The standby's report no longer changes.
+	drills                  []cluster.DrillView // These are on b.
 	probed                  map[proof.Target]bool
 }
 
@@ -78,6 +79,9 @@ func (p *pair) viewOf(self int) cluster.View {
 			t.Node = name
 			v.Troubles = append(v.Troubles, t)
 		}
+	}
+	if self == 1 {
+		v.Drills = p.drills
 	}
 	v.Nodes[1-self].ProofReport = p.nodes[1-self].report
 	for g := range p.nodes[0].Groups {
@@ -320,4 +324,21 @@ func TestExcludedPortMayLeaveTheVirtualIP(t *testing.T) {
 	p.owner, p.listeners = "b", listening("127.0.0.1:5432", "0.0.0.0:5433")
 	p.run(40)
 	p.want(t, health.OK, "")
+}
+
+func TestBothNodesKnowWhatADrillNeedsAndHasFound(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	for _, want := range []string{"(predicted)", "(tested 3 h 0 min ago)"} {
+		p.run(20)
+		for i := range p.nodes {
+			if got := p.nodes[i].view.Groups[0].Proofs[3].Text; got != "a failover would work "+want {
+				t.Errorf("node %d shows %q, want %s", i, got, want)
+			}
+		}
+		p.drills = []cluster.DrillView{{Group: "db0", Tested: p.now.Add(-3 * time.Hour)}}
+		p.space, p.nodes[0].VerbRuns = proof.Space{Outcome: proof.Measured, Settings: 7}, true
+	}
+	if settings, verbRuns := p.nodes[1].OwnerFacts(p.now, 0); settings != 7 || !verbRuns {
+		t.Errorf("the standby knows the stamp %d, and of a verb: %v", settings, verbRuns)
+	}
 }

@@ -14,7 +14,7 @@ import (
 
 // A report is a serial number and an entry for each group, separated by spaces. An entry has these fields:
 //
-//	INDEX,o|s,MARK,MARK,MARK,MARK,GAP,[OWN-ADDRESS][,VIP-INDEX:PORT]...
+//	INDEX,o|s,MARK,MARK,MARK,MARK,GAP,[OWN-ADDRESS][,VIP-INDEX:PORT]...[,DRILL-FACT]...
 //
 // The sender is the group's owner or a standby. A mark is the first letter of a state, and the age in seconds if it has
 // one. Ages need no common clock.
@@ -32,6 +32,7 @@ type entry struct {
 	gap     arbiter.Gap
 	address netip.Addr // See firewall.go.
 	ports   []netip.AddrPort
+	drill   drillFacts
 	heard   time.Time // This is set for the entry of a peer.
 }
 
@@ -44,7 +45,7 @@ func missingEntry() (e entry) {
 
 // saysSame reports whether two entries differ only in their times.
 func (e entry) saysSame(other entry) bool {
-	return e.owner == other.owner && e.gap == other.gap && e.address == other.address && slices.Equal(e.ports, other.ports) &&
+	return e.owner == other.owner && e.gap == other.gap && e.drill == other.drill && e.address == other.address && slices.Equal(e.ports, other.ports) &&
 		slices.EqualFunc(e.marks[:], other.marks[:], func(a, b mark) bool { return a.state == b.state })
 }
 
@@ -91,7 +92,7 @@ func (t *Tracker) appendEntry(text []byte, now time.Time, g int) []byte {
 	for _, at := range e.ports {
 		text = fmt.Appendf(text, ",%d:%d", slices.Index(t.Groups[g].VIPs, at.Addr()), at.Port())
 	}
-	return text
+	return e.drill.append(text, now)
 }
 
 // received is what a live peer has reported.
@@ -146,7 +147,7 @@ func (t *Tracker) parseEntry(now time.Time, word string) (g int, e entry, ok boo
 	}
 	gap, _ := strconv.ParseUint(fields[fixed-2], 10, 8)
 	e.address, _ = netip.ParseAddr(fields[fixed-1])
-	e.gap = arbiter.Gap(gap)
+	e.gap, e.drill = arbiter.Gap(gap), parseDrillFacts(fields[fixed:], now)
 	for _, field := range fields[fixed:min(len(fields), fixed+maxPorts)] {
 		var vip, port uint16
 		if _, err := fmt.Sscanf(field, "%d:%d", &vip, &port); err == nil && int(vip) < len(t.Groups[g].VIPs) {

@@ -22,6 +22,11 @@ func (t *Tracker) Show(now time.Time, v *cluster.View) {
 				view.AgeMS = new(max(now.Sub(m.at), 0).Milliseconds())
 			}
 			switch proof {
+			case failover:
+				if m.state == Passed {
+					view.Tested = t.bestStandby(now, v, g, proof).drill.tested
+					view.Text += basis(now, view.Tested)
+				}
 			case storage:
 				for _, fs := range t.Groups[g].Mounts {
 					view.Mounts = append(view.Mounts, fs.Dir)

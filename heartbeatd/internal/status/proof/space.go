@@ -39,6 +39,7 @@ type Space struct {
 	Error              string
 	Used, Available    uint64 // These are bytes. The blocks that are reserved for root are in neither, as in df.
 	Inodes, FreeInodes uint64 // They are 0 if the file system has no limit.
+	Settings           uint32 // This is the stamp of the settings in it, or 0.
 }
 
 func percent(used, free uint64) uint64 {
@@ -66,6 +67,7 @@ func (s Space) judge(t *Tracker, p *Probe) finding {
 	found := func(kind string, grace time.Duration, format string, args ...any) finding {
 		return finding{kind, fmt.Sprintf("the file system %s on %s ", p.Dir, t.node) + fmt.Sprintf(format, args...), grace}
 	}
+	p.settings = s.Settings
 	lacks := s.lacks(fullBytes, 1)
 	if check := t.groups[p.Group].Check; check != cluster.CheckPassed && check != cluster.CheckNone {
 		lacks = s.lacks(tightBytes, tightInodes)

@@ -40,9 +40,10 @@ type Probe struct {
 	since    time.Time // Each run since this time has had a finding.
 	shown    bool      // The finding has lasted long enough to be a problem.
 
-	address netip.Addr
-	ports   []netip.AddrPort
-	queues  map[netip.AddrPort]int
+	address  netip.Addr
+	ports    []netip.AddrPort
+	queues   map[netip.AddrPort]int
+	settings uint32
 }
 
 // finding is what one run of a probe has found. The zero value is a pass.
@@ -65,6 +66,8 @@ type Core interface {
 // Tracker has the proofs as one node knows them.
 type Tracker struct {
 	Plan
+	VerbRuns bool // A verb of hb runs on this node.
+
 	node   string
 	groups []cluster.GroupView
 	probes [][]*Probe // by group
@@ -172,7 +175,7 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	if !runs(v.Groups[g]) {
 		return e
 	}
-	e.owner = v.Groups[g].Owner == v.Node
+	e.owner, e.drill = v.Groups[g].Owner == v.Node, t.ownDrillFacts(v, g)
 	if e.owner {
 		e.marks[service] = mark{Passed, core.CheckedAt(g)} // The View has the state.
 	}
@@ -199,6 +202,9 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	ready.PortUnusable = slices.ContainsFunc(t.probes[g], func(p *Probe) bool {
 		return p.shown && (p.finding.kind == KindBlockedOnStandby || p.finding.kind == KindTakenOnStandby)
 	})
+	if v.FailedDrill(v.Groups[g], v.Node) != "" {
+		ready.Fit = 0
+	}
 	e.gap, at = ready.Decide()
 	e.marks[failover] = mark{Passed, at}
 	if e.gap != arbiter.NoGap {

@@ -1,0 +1,128 @@
+package drillstate
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+)
+
+// This file has the rules of auto=yes: when a change asks for a drill, and when a real start says more than a drill.
+
+const (
+	// calmTime keeps an automatic drill away from a boot, a switchover, a verb and the previous drill.
+	calmTime = 30 * time.Second
+	// A node can run burst drills of a group in a row, and then one in each refill time.
+	burst, refill = 20, 5 * time.Minute
+	// A result no longer counts as a test when a change has waited for its drill this long.
+	untestedAfter = 3 * time.Minute
+)
+
+// Inputs are what the daemon knows besides the View.
+type Inputs struct {
+	// Stamps cover the host, the compared files, and the settings on the mirror. A stamp is 0 while it is unknown.
+	Stamps [3]uint32
+	Busy   string // A package manager or a verb is running.
+}
+
+// role is what the node does with a group.
+type role uint8
+
+const (
+	unknown role = iota
+	standby
+	starting // The node has become the owner, and the group has not been healthy yet.
+	owner
+)
+
+// Wait returns why an automatic drill of the group with this index cannot begin yet, or "".
+func Wait(v *cluster.View, group int) string {
+	if why := Obstacle(v, group); why != "" {
+		return why
+	}
+	for _, m := range v.Mirrors {
+		if m.Group == v.Groups[group].Key && (m.Disk != "UpToDate" || m.PeerDisk != "UpToDate") {
+			return "the mirror " + m.Name + " is not in sync"
+		}
+	}
+	return ""
+}
+
+func (t *Tracker) observeChanges(now time.Time, stamps [3]uint32) {
+	for i, stamp := range stamps {
+		if stamp != 0 && t.stamps[i] != 0 && stamp != t.stamps[i] {
+			t.outranked = false
+			t.need(now)
+		}
+		t.stamps[i] = cmp.Or(stamp, t.stamps[i])
+	}
+	if t.last.began().After(t.needed) && !t.last.Ended.After(now) {
+		t.neededSince = time.Time{}
+	}
+}
+
+func (t *Tracker) need(now time.Time) { t.needed, t.neededSince = now, cmp.Or(t.neededSince, now) }
+
+// observeRole lets a real start outrank later failures only if the last drill has not passed. Otherwise the sandbox
+// suits the service, and a new failure shows that something has changed.
+func (t *Tracker) observeRole(now time.Time, v *cluster.View, g cluster.GroupView) {
+	degraded := func(p cluster.Trouble) bool { return p.Kind == "service_degraded" && p.Subject == g.Key }
+	switch {
+	case g.Owner != v.Node:
+		if t.role != standby {
+			t.role, t.neededSince = standby, time.Time{}
+			t.need(now)
+		}
+	case t.role == unknown:
+		t.role = owner
+	case t.role == owner:
+	case g.State == "running" && (g.Check == cluster.CheckPassed || g.Check == cluster.CheckNone) && !slices.ContainsFunc(v.Troubles, degraded):
+		t.role, t.outranked = owner, true
+	default:
+		t.role = starting
+	}
+	t.outranked = t.outranked && !t.last.Worked()
+}
+
+// Refuted reports whether a real start has shown that the last drill's failure is no obstacle. A start checks no file system.
+func (t *Tracker) Refuted() bool {
+	return t.outranked && t.last.Outcome == Failed && t.last.Fault != FileSystem
+}
+
+// nextQuick is when a drill without a check of the file system is due, or zero. A failed drill is repeated, because not
+// every repair is noticed.
+func (t *Tracker) nextQuick() time.Time {
+	switch {
+	case !t.Drill.Auto || t.standbySince.IsZero():
+		return time.Time{}
+	case t.neededSince.IsZero() && t.last.Outcome == Failed && t.last.Fault != FileSystem && !t.Refuted():
+		return t.last.Ended.Add(t.last.pause(retryPause))
+	}
+	return t.neededSince
+}
+
+// Begin records that the due drill begins, and reports whether it may leave out the check of the file system.
+func (t *Tracker) Begin(now time.Time) (quick bool) {
+	t.spent = later(t.spent, now).Add(refill)
+	next := t.nextQuick()
+	return !next.IsZero() && !next.After(now)
+}
+
+// rested limits the rate. An attempt without a verdict is repeated soon only after an abort or another change.
+func (t *Tracker) rested(now time.Time) bool {
+	pause := calmTime
+	if t.attempt.Outcome == NotRun && t.attempt.began().After(t.needed) {
+		pause = t.attempt.pause(min(time.Minute<<min(t.futile-1, 4), retryPause))
+	}
+	return now.Sub(t.readySince) >= calmTime && now.Sub(t.attempt.Ended).Abs() >= pause && t.spent.Sub(now) < burst*refill
+}
+
+// tested returns the end of the last drill if that still describes this standby.
+func (t *Tracker) tested(now time.Time) time.Time {
+	outdated := t.Drill.Auto && !t.neededSince.IsZero() && now.Sub(t.neededSince) > untestedAfter
+	if t.standbySince.IsZero() || t.last.Outcome != Passed || outdated {
+		return time.Time{}
+	}
+	return t.last.Ended
+}
