@@ -38,7 +38,7 @@ func TestDefaultsAreSafe(t *testing.T) {
 	}
 	for _, want := range []string{
 		"\nping 192.0.2.1\nrespawn hacluster /usr/libexec/heartbeat/ipfail\n", "/dopd\n", "::/var/lib/postgresql::ext4 ", "\ngroup postgresql drbddisk::r0\n",
-		"\nmonitor all\nproofs yes\nfailover per-group\nmonitor postgresql\n", "/hb_service check postgresql\n", "\nsame /etc/postgresql\n", "\nsame /etc/exports\n", "\nalert /", "\nstonith_delay ",
+		"\nmonitor all\nproofs yes\ndrill all auto=yes\nfailover per-group\nmonitor postgresql\n", "/hb_service check postgresql\n", "\nsame /etc/postgresql\n", "\nsame /etc/exports\n", "\nalert /", "\nstonith_delay ",
 		"net {\n        protocol C;", "verify-alg ", "rs-discard-granularity ", "fencing resource-and-stonith;", "on serv-a { address 198.51.100.11:7788; }",
 	} {
 		if !strings.Contains(text, want) {

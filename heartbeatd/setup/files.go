@@ -190,7 +190,7 @@ func (a *Answers) haext() string {
 	var t text
 	a.nameGroups(&t, nil)
 	settings := a.settings()
-	t.write(settings, "monitor", "proofs", "failover")
+	t.write(settings, "monitor", "proofs", "drill", "failover")
 	a.serviceLines(&t, nil)
 	t.write(settings, "reset_clients", "hold_clients")
 	a.encryption(&t)

@@ -69,7 +69,7 @@ func TestLines(t *testing.T) {
 			"auto_failback off\nnode serv-a\nnode serv-b\n" +
 			"ucast eth0 10.0.0.1\nucast eth0 10.0.0.2\nping 10.0.0.254\n",
 		"haresources": "serv-a 10.0.0.3/24\nserv-b 10.0.0.4/24 mysql\n",
-		"haext.cf": "arp_repeat 30\ngroup mariadb 10.0.0.4/24\nmonitor all\nproofs yes\nfailover per-group\nsame /etc/mysql\nreset_clients always\nhold_clients yes\nencrypt yes\nalert " + syslogAlert + "\n" +
+		"haext.cf": "arp_repeat 30\ngroup mariadb 10.0.0.4/24\nmonitor all\nproofs yes\ndrill all auto=yes\nfailover per-group\nsame /etc/mysql\nreset_clients always\nhold_clients yes\nencrypt yes\nalert " + syslogAlert + "\n" +
 			"monitor mysql interval=10s 127.0.0.1:3306\n",
 	} {
 		if withoutComments(text[name]) != want {

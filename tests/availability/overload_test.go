@@ -43,6 +43,7 @@ func TestOverload(t *testing.T) {
 		m.LimitMemory(t, nodeMemory)
 	}
 	c.overload(true)
+	must(t, c.onBoth(func(m *machines.Machine) error { return shell(m, "touch /etc/asks-for-a-drill") }))
 	samples := map[string]int{}
 	for minute := range minutes {
 		c.sampleStatus(time.Minute, samples)
@@ -126,7 +127,7 @@ func (c *cluster) printIdleCost() {
 	}
 }
 
-var proofKinds = regexp.MustCompile(`^(storage_|port_|proof_|failover_|service_not_listening|standby_cannot_start)`)
+var proofKinds = regexp.MustCompile(`^(storage_|port_|proof_|drill_|failover_|service_not_listening|standby_cannot_start)`)
 
 // slowWrite is how long a write may take before the status warns.
 const slowWrite = 25 * time.Second

@@ -53,7 +53,7 @@ var recipes = []recipe{
 	{page: "postgresql", parts: []string{prepared, "postgresql", "test/postgresql"}},
 	{page: "runbook", parts: []string{prepared, "install#Open the firewall", database, "witness#Use a third host", "own-service", "operate", "../recovery/runbook"},
 		site: machines.SiteOptions{Witness: true, SpareDisks: true}, before: causeFault, afterwards: dataHasSurvived},
-	{page: "monitoring", parts: []string{prepared, database + "#Test a switchover", store, "test/monitoring#Load", "monitoring", "test/monitoring#Find a missing file"},
+	{page: "monitoring", parts: []string{prepared, database + "#Test a switchover", "test/monitoring#Load", "monitoring", "test/monitoring#Find a missing file"},
 		surroundings: webhook},
 	{page: "backup", parts: []string{prepared, database, store, "test/backup#sshd", "backup#Prepare the repository#Set up the backup#Remove old backups",
 		"test/backup#Test both nodes", "backup#Restore the whole cluster", "install#Set up ssh", "backup#Run the restore", "test/backup#Restored"},

@@ -78,6 +78,8 @@ func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waitin
 		switch known := slices.Contains(j.Known, key); {
 		case slices.Contains(j.Options.Expected, p.Kind), problem.Of(p.Kind).Is(problem.Advisory), p.Kind == stopnote.Kind: // A verb has left that note itself.
 			continue
+		case p.Kind == cluster.KindDrillFailed: // drillStandbys decides.
+			continue
 		case known && slices.Contains(FixedByApply, p.Kind) || p.Kind == "mirror_resync" || !known && p.Severity == health.Warning && j.Options.KeepWarnings:
 			if now < compareTime {
 				waiting = cmp.Or(waiting, p.Text)
@@ -142,7 +144,7 @@ func (c *Change) verify(ctx context.Context) error {
 		return err
 	}
 	cleared := map[string]bool{}
-	return c.s.Await(ctx, 2*time.Hour, func() (string, error) {
+	err := c.s.Await(ctx, 2*time.Hour, func() (string, error) {
 		var problems []cluster.Problem
 		for _, n := range c.nodes {
 			if n.view == nil {
@@ -168,4 +170,8 @@ func (c *Change) verify(ctx context.Context) error {
 		}
 		return j.observe(problems, time.Since(start))
 	})
+	if err != nil {
+		return err
+	}
+	return c.drillStandbys(ctx)
 }

@@ -47,7 +47,7 @@ func Apply(set files.Set, env files.Env, changes []Change) (files.Set, error) {
 			drbddCF = drbddCF.Without(key...).WithDefault(c.Value, key...)
 		case c.File == DRBDConf:
 			e.SetOption(c.Mirror, c.Section, c.Name, c.Value)
-		case c.Resource != "":
+		case c.Resource != "", c.Name == "drill" && c.Have != "":
 			e.Rewrite(c.File, c.replaceStatement)
 		case c.Value == "":
 			e.Remove(c.File, c.Name)

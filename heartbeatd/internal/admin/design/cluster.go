@@ -193,7 +193,7 @@ func scrubKey(mirror string) Key { return Key{File: DrbddCF, Mirror: mirror, Nam
 
 // keys returns the key of each setting that a cluster with these mirrors can have, in the order in which they are shown.
 func (c Cluster) keys() (keys []Key) {
-	for name := range strings.FieldsSeq(`keepalive warntime deadtime initdead watchdog respawn monitor proofs failover reset_clients hold_clients
+	for name := range strings.FieldsSeq(`keepalive warntime deadtime initdead watchdog respawn monitor proofs drill failover reset_clients hold_clients
 		stonith_delay stonith_check stonith_sequence no_quorum witness track_copies no_quorum_pause failover_lease`) {
 		keys = append(keys, Directive(name))
 	}

@@ -39,6 +39,7 @@ func (c *Cluster) readHeartbeat(conf *config.Config) {
 			c.Devices = append(c.Devices, strings.TrimPrefix(words[0], "rhcs/"))
 		case s.Name == "stonith_host" && len(words) > 1:
 			c.Devices = append(c.Devices, strings.TrimPrefix(words[1], "rhcs/"))
+		case s.Name == "drill" && (len(words) == 0 || words[0] != "all"): // The line of one group is the operator's.
 		case s.Name != "respawn" && s.Name != "monitor" && slices.Contains(keys, Directive(s.Name)):
 			c.Present[Directive(s.Name)] = strings.Join(words, " ")
 		}

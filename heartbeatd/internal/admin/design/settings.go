@@ -45,7 +45,7 @@ func (s Setting) Time() time.Duration {
 }
 
 // Recent has the settings that older releases refuse, each with the first release that knows it.
-var Recent = []struct{ Name, Release string }{{"proofs", "0.4.0"}, {"hold_clients", "0.5.0"}}
+var Recent = []struct{ Name, Release string }{{"proofs", "0.4.0"}, {"hold_clients", "0.5.0"}, {"drill", "0.5.0"}}
 
 // FirstRelease returns the release that a setting of Recent needs, and "" for any other.
 func FirstRelease(name string) string {
@@ -171,6 +171,8 @@ func (b *builder) groups() {
 		"if a resource without a monitor fails, the cluster neither restarts nor moves it")
 	b.set(Directive("proofs"), "yes", "OK needs proof of reachable ports, working storage and a ready standby",
 		"the status can be OK while a port is blocked, a file system is frozen, or the standby lacks a program")
+	b.set(Directive("drill"), "all auto=yes", "the standby starts each group in a sandbox, after changes and daily",
+		"the status can be OK although a service would not start on the standby")
 	if b.Nodes <= 2 && !b.Legacy {
 		b.set(Directive("failover"), "per-group", "a failed group moves alone; the other groups stay where they are",
 			"a failed group takes the other groups of its preferred node along")

@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
 )
 
 // Daemon controls heartbeat on a host.
@@ -23,6 +24,8 @@ type Daemon interface {
 	StartGroup(ctx context.Context, resource string, restart bool) error
 	// Obstacles returns why a standby could not start each group now. It fails before 0.4.0.
 	Obstacles(ctx context.Context) (map[string]string, error)
+	// Drill runs a quick standby drill, and repeats it if it fails. It needs 0.5.0.
+	Drill(ctx context.Context, group string) (drillstate.Result, error)
 	// ClearFailures makes the cluster forget the failures of a group.
 	ClearFailures(ctx context.Context, group string) error
 	// NoteFenceDrill stores whether a drill has proved that a node can be fenced.
@@ -94,4 +97,12 @@ func (m *machine) Obstacles(ctx context.Context) (found map[string]string, err e
 	out, err := m.read(ctx, "daemon.obstacles")
 	err = m.lastJSON(out, err, &found)
 	return found, err
+}
+
+func (m *machine) Drill(ctx context.Context, group string) (r drillstate.Result, err error) {
+	out, err := m.call(ctx, request{function: "daemon.drill", args: []string{group}, limit: changeTime})
+	if err == nil && json.Unmarshal([]byte(out), &r) != nil {
+		err = fmt.Errorf("%s: hb_drill has printed no result: %s", m.name, out)
+	}
+	return r, err
 }

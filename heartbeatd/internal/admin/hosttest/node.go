@@ -47,6 +47,7 @@ type Node struct {
 	BMCs        []BMC
 	Drilled     string // The last fence drill has passed for this node.
 	Timer       WatchdogTimer
+	Drills
 	Upkeep
 	Readers
 

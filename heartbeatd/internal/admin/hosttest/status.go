@@ -56,6 +56,7 @@ func (w *World) view(n *Node) cluster.View {
 	}
 	w.showBackups(&v, n)
 	w.showDrift(&v, n)
+	w.showDrills(&v, n)
 	for _, name := range sortedKeys(n.Mirrors) {
 		m := w.mirrorView(n, n.Mirrors[name])
 		v.Disks = append(v.Disks, cluster.DiskView{Resource: name, Disk: m.Disk, PeerDisk: m.PeerDisk, Connection: m.Connection})

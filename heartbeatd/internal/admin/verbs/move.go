@@ -21,7 +21,7 @@ var moveVerb = verb{
 	Name: "move", Operands: "GROUP [NODE]", Summary: "switch a group over to another node",
 	Details: `This verb switches the group over to NODE, by default to the standby, and waits until its health checks pass there.
 After an interrupted "hb move", the default is that command's target, so that a repetition does not move the group back.
-It refuses a node on which the group is known not to work, and with --force too if its disk is disconnected and has no current copy.
+It refuses a node on which the group is known not to work or has failed its standby drill, and with --force too if its disk is disconnected and has no current copy.
 Without "failover per-group" in haext.cf, two nodes move all groups
 of a preferred node together; the plan names them.`,
 	Options: getopt.Table{forceOption},
@@ -128,6 +128,12 @@ func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool
 	for _, u := range g.Unfit {
 		if u.Node == target && !force && isHealthy(g) && g.Owner != target {
 			return fmt.Errorf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, u.Reason)
+		}
+	}
+	for _, o := range v.Groups {
+		moves := o.Home == g.Home && (o.Key == g.Key || v.Failover == cluster.FailoverPerNode)
+		if why := v.FailedDrill(o, target); why != "" && moves && !force && isHealthy(g) && g.Owner != target {
+			return fmt.Errorf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, why)
 		}
 	}
 	return nil

@@ -86,6 +86,7 @@ func finishGroups(ctx context.Context, s *run.Session, service string) {
 		left = "it is not known whether clients can connect: " + err.Error()
 	}
 	useSyncfs(ctx, s, groups)
+	firstDrills(ctx, s)
 	if left != "" {
 		s.Printf("Warning: %s", left)
 	}
@@ -96,6 +97,16 @@ func finishGroups(ctx context.Context, s *run.Session, service string) {
 		firewall, _ := s.On(node).Firewall(ctx) // The status still shows a port that is blocked.
 		if problem, remedy := firewall.Obstacle(ports...); problem != "" {
 			s.Printf("Warning: on %s, %s, which clients need; %s", node, problem, remedy)
+		}
+	}
+}
+
+// firstDrills tests each group that a standby has not passed yet. The groups work in any case, so a failure is a warning.
+func firstDrills(ctx context.Context, s *run.Session) {
+	for _, node := range s.Reached() {
+		_, err := s.Drills(ctx, node, func(_ cluster.GroupView, last cluster.DrillView) bool { return last.Tested.IsZero() })
+		if err != nil {
+			s.Printf("Warning: the standby drill on %s has no result: %v", node, err)
 		}
 	}
 }

@@ -46,6 +46,7 @@ func TestRecentSettingsAreTurnedOnOnlyIfAllNodesKnowThem(t *testing.T) {
 				hb(t, w, "a", line)
 				wantText(t, w, "ab", haextCF, "proofs yes", want)
 				wantText(t, w, "ab", haextCF, "hold_clients yes", version == "0.5.0")
+				wantText(t, w, "ab", haextCF, "drill all auto=yes", version == "0.5.0")
 			})
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 	"example.org/classicha.git/internal/getopt"
@@ -22,7 +23,7 @@ import (
 var rollingVerb = verb{
 	Name: "rolling", Operands: "[COMMAND]", Summary: "patch or reboot one node after the other",
 	Details: `For each node, the standby first, this verb switches the groups away, runs COMMAND with sh as root and without input,
-restarts heartbeatd and drbdd if their programs have been replaced, and waits until the status is OK. It stops at the first failure.
+restarts heartbeatd and drbdd if their programs have been replaced, waits until the status is OK, and runs the automatic standby drills there. It stops at the first failure.
 If you repeat the same command within a day, it skips what is done. The groups are not moved back.
 Files that COMMAND changes differ between the nodes until the last one is done, and that does not hold the groups back.
 
@@ -81,9 +82,9 @@ func (c *call) rolling(ctx context.Context) error {
 		if err := c.requireAllActive(ctx); err != nil {
 			return err
 		}
-		var expected []string
-		if unfinished { // The operator may have corrected the command.
-			expected = change.FixedByApply
+		expected := []string{cluster.KindDrillFailed} // The command may be the repair.
+		if unfinished {                               // The operator may have corrected the command.
+			expected = append(expected, change.FixedByApply...)
 		}
 		if err := c.AwaitOK(ctx, 15*time.Second, expected...); err != nil {
 			return fmt.Errorf("nothing was changed, because %w", err)
@@ -296,11 +297,31 @@ func (r *rollout) awaitRedundancy(ctx context.Context, node string) error {
 }
 
 func (r *rollout) finish(ctx context.Context, node string) error {
-	if err := r.awaitRecovery(ctx); err != nil {
+	if err := r.test(ctx, node); err != nil {
 		return fmt.Errorf("%w\nThe remaining nodes were not touched. Fix the cause, and repeat the command", err)
 	}
 	r.progress.Done = append(r.progress.Done, node)
 	return r.save(ctx)
+}
+
+// test accepts a drill that cannot run only if none has ever run on that node.
+func (r *rollout) test(ctx context.Context, node string) error {
+	if err := r.AwaitOK(ctx, recoveryTime, append([]string{cluster.KindDrillFailed}, change.FixedByApply...)...); err != nil {
+		return err
+	}
+	ranBefore := map[string]bool{}
+	drills, err := r.Drills(ctx, node, func(g cluster.GroupView, last cluster.DrillView) bool {
+		ranBefore[g.Key] = !last.Ended.IsZero()
+		return true
+	})
+	for _, d := range drills {
+		if d.Outcome == drillstate.Failed {
+			return fmt.Errorf("the %s", d)
+		} else if !d.Worked() && ranBefore[d.Group.Key] {
+			return fmt.Errorf("the %s\nTo continue without it, run \"hb drill --standby --forget %s\" on %s", d, d.Group.Label(), node)
+		}
+	}
+	return err
 }
 
 // awaitRecovery accepts that an upgrade has changed files on some nodes only.

@@ -124,7 +124,10 @@ func (c *call) tune(ctx context.Context) error {
 			return err
 		}
 	}
-	return c.Do(ctx, steps)
+	if err = c.Do(ctx, steps); err == nil && !c.Preview {
+		firstDrills(ctx, c.Session)
+	}
+	return err
 }
 
 func (c *call) withChoices(cluster design.Cluster) design.Cluster {

@@ -21,3 +21,5 @@ fence_drill() { heartbeatd hb --ask fence-drill "$1" "$2"; }
 watchdog_drill() { heartbeatd hb --ask watchdog-drill "$@"; }
 
 obstacles() { heartbeatd hb --ask obstacles; }
+
+drill() { { heartbeatd hb_drill --standby --quick --confirm --json -- "$1" 2>&1 || :; } | tail -n 1; }
