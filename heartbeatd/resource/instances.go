@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -57,4 +58,16 @@ func (r *Runner) onlyAnInstanceCrashed(ctx context.Context, res Resource) bool {
 	}
 	u, parts, err := r.look(ctx, t.unit)
 	return err == nil && u.Running() && slices.ContainsFunc(parts, systemd.Unit.Running) && slices.ContainsFunc(parts, systemd.Unit.EndedBySignal)
+}
+
+// usableServer fails if servers are installed, but none can be executed. Debian's generator then leaves their instances
+// out, and the start of the empty umbrella unit would succeed.
+func usableServer(pattern string) (err error) {
+	installed, _ := filepath.Glob(pattern)
+	for _, program := range installed {
+		if _, err = exec.LookPath(program); err == nil {
+			break
+		}
+	}
+	return err
 }

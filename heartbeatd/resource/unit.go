@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/proc"
@@ -175,6 +176,11 @@ func (r *Runner) startable(ctx context.Context, t target) error {
 	if len(parts) == 0 && len(u.Wants) > 0 { // An umbrella unit whose only instance is masked would start nothing.
 		if unit := r.maskedUnit(t, u); unit != "" {
 			return maskedError(unit)
+		}
+	}
+	if row := services.Find(t.unit); len(parts) == 0 && row != nil && row.Instances {
+		if err := usableServer(row.Programs); err != nil {
+			return err
 		}
 	}
 	again := []string{"reset-failed", "--", t.unit} // and begin to count starts anew

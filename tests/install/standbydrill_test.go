@@ -21,7 +21,7 @@ sql -c "CREATE DATABASE shop TEMPLATE template0 ENCODING UTF8 LOCALE 'en_GB.UTF-
 	shopLogin  = "psql -qAt -h 192.0.2.10 -U postgres shop"
 )
 
-// TestStandbyDrills breaks a standby in seven ways that no prediction knows.
+// TestStandbyDrills breaks a standby in ways that a comparison of the nodes does not show.
 func TestStandbyDrills(t *testing.T) {
 	needSystemd(t)
 	f := newFresh(t, freshImage(t, machines.FenceAgents(), "ipmitool", "postgresql", "apache2", "openssl"))
@@ -42,6 +42,8 @@ func TestStandbyDrills(t *testing.T) {
 		{"serv-a", "sql -c 'ALTER SYSTEM SET shared_preload_libraries = gone'", awaitDrill, `"gone"`, "sql -c 'ALTER SYSTEM RESET ALL'"},
 		{"serv-a", "sql -c 'ALTER SYSTEM SET wal_level = minimal'", drill, "^failed.*wal_level", "sql -c 'ALTER SYSTEM RESET ALL'"},
 		{"serv-a", "chmod 777 /var/lib/postgresql/*/main", drill, "^failed.*permissions", "chmod 700 /var/lib/postgresql/*/main"},
+		{"serv-b", "chmod -x /usr/lib/postgresql/*/bin/postgres; systemctl daemon-reload", "heartbeatd hb --ask obstacles; " + drill,
+			"not executable.*failed: start of.*permission denied", "chmod +x /usr/lib/postgresql/*/bin/postgres; systemctl daemon-reload"},
 		{"serv-b", "hostname other", drill, "^failed.*host name", "hostname serv-b"},
 	} {
 		f.expect(c.node, drillShell+c.fault+" && sync -f /var/lib/postgresql", 0, "")

@@ -92,7 +92,7 @@ func versionedPrograms(row *services.Service, units []string) (list []needs.Need
 		if _, instance, ok := strings.Cut(unit, "@"); ok {
 			version, _, _ := strings.Cut(instance, "-")
 			program = strings.Replace(program, "*", version, 1)
-		} else if installed, _ := filepath.Glob(program); len(installed) > 0 {
+		} else if installed, _ := filepath.Glob(program); slices.ContainsFunc(installed, func(p string) bool { return missingProgram(p, nil) == "" }) {
 			continue
 		}
 		list = append(list, needs.Need{Unit: unit, Kind: needs.Program, Name: program})
