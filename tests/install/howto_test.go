@@ -153,7 +153,7 @@ func TestEveryBlockHasARecipe(t *testing.T) {
 
 func TestEachServiceIsReadAfterAPowerCut(t *testing.T) {
 	for _, r := range recipes {
-		if slices.Contains(r.parts, store) || r.page == "runbook" { // These add a task to the database.
+		if slices.Contains([]string{"backup", "monitoring", "runbook"}, r.page) { // These add a task to the database.
 			continue
 		}
 		blocks := readParts(t, r.parts...)
