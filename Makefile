@@ -22,7 +22,7 @@
 #   make hosts            the release, Enterprise Linux, ufw and arm64 [ONLY=Release]
 #   make soak-cluster     the daemons must not grow under constant administration [MINUTES=60]
 #   make interop-kernel   drbdd beside the kernel's DRBD, in virtual machines
-#   make bench            also bench-drbd, bench-kernel, bench-rivals, bench-scrub
+#   make bench            also bench-drbd, bench-drill, bench-kernel, bench-rivals, bench-scrub
 # Targets that need root run in a cached Debian system [DEBIAN=13]. docs/internals/testing.md describes all targets.
 
 PREFIX     = /usr
@@ -62,7 +62,7 @@ LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 # cache: it does not know of the programs that tests build and start.
 TESTS = $(filter-out |,$(subst ',,$(GATE) $(PREPARE) $(LONG))) gate test-system skips test check compile test-packages test-daemons \
 	sim sim-hashes sim-fresh fuzz soak soak-drbd soak-databases e2e pair bench-scrub kernel-subset interop-kernel availability \
-	docs hosts soak-cluster bench-rivals overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
+	docs hosts soak-cluster bench-rivals bench-drill overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
 .PHONY: all help build install install-heartbeatd install-drbdd packages release clean stores test-status bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
@@ -92,7 +92,7 @@ SYSTEM = tests/debian.sh $(SETS) -- env
 demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-drbd bench-scrub databases: SETS = drbd databases
-availability campaign bench-rivals overload soak-cluster life changes harmless vm playground: SETS = machines
+availability campaign bench-rivals bench-drill overload soak-cluster life changes harmless vm playground: SETS = machines
 hosts: SETS = hosts
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
@@ -423,6 +423,10 @@ RUNS = 5
 bench-rivals:
 	$(SYSTEM) INSTALL_SYSTEMD=1 $(foreach v,RUNS PARALLEL FAULT COMMIT,AVAILABILITY_$v='$(value $v)') \
 		$(GOTEST) -timeout 3h -v -run '^TestRivals$$/($(value ONLY))' ./tests/availability
+
+# bench-drill: what a standby drill costs pgbench and a failover.
+bench-drill:
+	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_RUNS=$(RUNS) $(GOTEST) -timeout 1h -v -run '^TestDrillCost$$' ./tests/availability
 
 # overload: no false failover during MINUTES of CPU, memory and disk overload with packet loss.
 overload:

@@ -132,16 +132,8 @@ func (c *contest) compete(t *testing.T, debs []string) {
 	if slices.Contains(events, largeWAL) || slices.Contains(events, largeWALCords) {
 		options.DiskSize = 4 << 30
 	}
-	c.cluster = &cluster{t: t}
-	c.alone(func() {
-		c.Site = machines.NewSite(t, c.stack.image(c.cluster, debs), options)
-	})
+	c.boot(t, debs, options)
 	defer c.Report(c.stack.name)
-	c.alone(func() { c.stack.install(c.cluster) })
-	c.client = startClient(t, c.stack.hosts, dialer{c.Network, 100 * time.Millisecond, time.Second}, 50*time.Millisecond)
-	c.stack.awaitReady(c.cluster)
-	c.alone(func() { c.run("client", pgbench+c.stack.hosts+" -i -s 2") })
-	must(t, c.onBoth(func(m *machines.Machine) error { return shell(m, "sync -f /var") }))
 	runs := number(t, option("RUNS"))
 	if strings.HasSuffix(c.stack.name, "-tuned") {
 		runs = max(min(runs, 3), runs/2+1) // Their short polling intervals have fewer phases to cover.
@@ -154,6 +146,23 @@ func (c *contest) compete(t *testing.T, debs []string) {
 			}
 		}
 	}
+}
+
+func (c *contest) boot(t *testing.T, debs []string, options machines.SiteOptions) {
+	c.cluster = &cluster{t: t}
+	c.alone(func() {
+		c.Site = machines.NewSite(t, c.stack.image(c.cluster, debs), options)
+	})
+	defer func() {
+		if t.Failed() {
+			c.Report(c.stack.name)
+		}
+	}()
+	c.alone(func() { c.stack.install(c.cluster) })
+	c.client = startClient(t, c.stack.hosts, dialer{c.Network, 100 * time.Millisecond, time.Second}, 50*time.Millisecond)
+	c.stack.awaitReady(c.cluster)
+	c.alone(func() { c.run("client", pgbench+c.stack.hosts+" -i -s 2") })
+	must(t, c.onBoth(func(m *machines.Machine) error { return shell(m, "sync -f /var") }))
 }
 
 // measureEvent waits for a share of the stack's polling interval first, so that the runs cover all phases of it.
@@ -184,6 +193,8 @@ func (c *contest) measureEvent(event string, phase float64) {
 		case largeWAL, largeWALCords:
 			c.run(m.Name(), writeWAL)
 			quiet = time.Minute // The replay needs the CPU.
+		case drillPower:
+			c.run(c.peer(m).Name(), holdDrill)
 		case pgbenchPower, pgbenchSwitchover:
 			c.run("client", "systemd-run -u load sh -c '"+pgbench+c.stack.hosts+" -n -c 4 -T 60'; sleep 8; systemctl is-active load")
 			defer c.run("client", "systemctl stop load || :; systemctl reset-failed")
