@@ -70,24 +70,13 @@ func (s *postmaster) databases(ctx context.Context, memo *postgresMemo) (code in
 var refusalClasses = []string{"28", "3D", "42", "53", "55", "57"}
 
 // queryPostgres returns the rows of a query that has one column.
-func queryPostgres(c io.ReadWriter, user, database, query string) (rows []string, _ error) {
-	for request, asked := postgresStartup(user, database), false; ; {
-		kind, body, err := postgresExchange(c, request)
-		switch request = ""; {
-		case err != nil:
-			return nil, err
-		case kind == 'E' && !slices.Contains(refusalClasses, fmt.Sprintf("%.2s", errorFields(body)['C'])):
-			fields := errorFields(body)
-			return nil, unusableError(fmt.Sprintf("cannot open the database %q: %.100s. %.150s", database, fields['M'], fields['D']))
-		case kind == 'E', kind == 'R' && body != zeros(4):
-			return nil, errRefused
-		case kind == 'D' && len(body) > rowHeader:
-			rows = append(rows, body[rowHeader:])
-		case kind == 'Z' && !asked:
-			request, asked = postgresMessage("Q", query+"\x00"), true
-		case kind == 'Z':
-			_, _ = io.WriteString(c, postgresMessage("X", ""))
-			return rows, drain(c)
+func queryPostgres(c io.ReadWriter, user, database, query string) (rows []string, err error) {
+	rows, _, err = postgresSession(c, postgresStartup(user, database), query, func(body string) error {
+		fields := errorFields(body)
+		if slices.Contains(refusalClasses, fmt.Sprintf("%.2s", fields['C'])) {
+			return errRefused
 		}
-	}
+		return unusableError(fmt.Sprintf("cannot open the database %q: %.100s. %.150s", database, fields['M'], fields['D']))
+	})
+	return rows, err
 }

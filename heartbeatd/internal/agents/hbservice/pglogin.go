@@ -1,7 +1,6 @@
 package hbservice
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -128,26 +127,41 @@ func postgresStartup(user, database string) string {
 }
 
 // loginPostgres opens and ends a session. It fills in slots if that is 0; only a restart changes the number.
-func loginPostgres(c io.ReadWriter, name string, slots *int) (warning error) {
-	request := postgresStartup(name, "postgres")
-	for asked := *slots > 0; ; {
+func loginPostgres(c io.ReadWriter, name string, slots *int) error {
+	query := ""
+	if *slots <= 0 {
+		query = slotsQuery
+	}
+	rows, readOnly, err := postgresSession(c, postgresStartup(name, "postgres"), query, postgresError)
+	if len(rows) > 0 {
+		*slots, _ = strconv.Atoi(rows[0])
+	}
+	if err == nil && readOnly {
+		return warningError("is read-only, because default_transaction_read_only is on")
+	}
+	return err
+}
+
+// postgresSession logs in, runs the query unless that is empty, and logs out. classify gets the body of an ErrorResponse.
+func postgresSession(c io.ReadWriter, startup, query string, classify func(string) error) (rows []string, readOnly bool, _ error) {
+	for request := startup; ; {
 		kind, body, err := postgresExchange(c, request)
 		switch request = ""; {
 		case err != nil:
-			return err
+			return nil, false, err
 		case kind == 'E':
-			return postgresError(body)
+			return nil, false, classify(body)
 		case kind == 'R' && body != zeros(4): // The server does not log a client that leaves when it is asked for a password.
-			return errRefused
+			return nil, false, errRefused
 		case kind == 'S' && body == "default_transaction_read_only\x00on\x00":
-			warning = warningError("is read-only, because default_transaction_read_only is on")
+			readOnly = true
 		case kind == 'D' && len(body) > rowHeader:
-			*slots, _ = strconv.Atoi(body[rowHeader:])
-		case kind == 'Z' && !asked:
-			request, asked = postgresMessage("Q", slotsQuery+"\x00"), true
+			rows = append(rows, body[rowHeader:])
+		case kind == 'Z' && query != "":
+			request, query = postgresMessage("Q", query+"\x00"), ""
 		case kind == 'Z':
 			_, _ = io.WriteString(c, postgresMessage("X", ""))
-			return cmp.Or(drain(c), warning)
+			return rows, readOnly, drain(c)
 		}
 	}
 }
