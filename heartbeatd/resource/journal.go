@@ -25,7 +25,7 @@ func (r *Runner) explainStart(ctx context.Context, unit string, logs startlog.Fi
 		return res.fail(res.Exit, fmt.Errorf("it logged: %s; %w", cause, res.Err))
 	}
 	if last := Lines(log, 1); res.Err == nil && len(last) > 0 {
-		return res.fail(1, fmt.Errorf("it failed and logged: %s; see journalctl -u %s", cmp.Or(cause, last[0]), unit))
+		return res.fail(1, startlog.HintError{Cause: "it failed and logged: " + cmp.Or(cause, last[0]), Command: "journalctl -u " + unit})
 	}
 	return res
 }

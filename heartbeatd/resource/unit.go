@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/services"
+	"example.org/classicha.git/heartbeatd/internal/startlog"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/proc"
@@ -218,13 +219,13 @@ func (r *Runner) started(ctx context.Context, t target, res Result, limit time.D
 			return res
 		}
 		if u.Ended() {
-			return res.fail(1, fmt.Errorf("%s is not running after its start: %s; see systemctl status %[1]s", t.unit, u))
+			return res.fail(1, failedStart(t.unit, "its start", u))
 		}
 		if !u.Running() {
 			return res
 		}
 		if i := slices.IndexFunc(parts, func(p systemd.Unit) bool { return isDeadPart(p) || p.Crashed() }); i >= 0 {
-			return res.fail(1, fmt.Errorf("%s is not running after the start of %s: %s; see systemctl status %[1]s", parts[i].ID, t.unit, parts[i]))
+			return res.fail(1, failedStart(parts[i].ID, "the start of "+t.unit, parts[i]))
 		}
 		i := slices.IndexFunc(parts, func(p systemd.Unit) bool { return !p.Running() && p.Moving() })
 		if i < 0 {
@@ -238,6 +239,10 @@ func (r *Runner) started(ctx context.Context, t target, res Result, limit time.D
 			return res.fail(1, context.Cause(ctx))
 		}
 	}
+}
+
+func failedStart(name, start string, u systemd.Unit) error {
+	return startlog.HintError{Cause: fmt.Sprintf("%s is not running after %s: %s", name, start, u), Command: "systemctl status " + name}
 }
 
 // stopLimit is how long a unit may take to stop: unless haext.cf has another limit than the

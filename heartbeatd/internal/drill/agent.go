@@ -138,7 +138,8 @@ func (a agent) start(ctx context.Context, s step) event {
 	switch {
 	case e.Text != "" && !result.TimedOut:
 	case result.Err != nil:
-		e.Text, _, _ = strings.Cut(result.Err.Error(), "; see ")
+		hint, _ := errors.AsType[startlog.HintError](result.Err)
+		e.Text = cmp.Or(hint.Cause, result.Err.Error())
 	default:
 		e.Text = fmt.Sprintf("exit code %d: %s", result.Exit, resource.Cause(result.Output))
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"example.org/classicha.git/internal/wording"
 )
@@ -17,8 +18,9 @@ import (
 const Dir = "/var/log"
 
 const (
-	maxFiles = 200
-	maxNew   = 32 << 10 // bytes of each file
+	readLimit = time.Second
+	maxFiles  = 200
+	maxNew    = 32 << 10 // bytes of each file
 )
 
 // Files are the log files of a service, and their sizes before its start. Older lines would explain an older failure.
@@ -36,8 +38,18 @@ func Before(dir, service string) Files {
 		return Files{}
 	}
 	f := Files{pattern: filepath.Join(dir, name+"*")}
-	f.sizes = f.measure()
-	return f
+	return promptly(func() Files { return Files{f.pattern, f.measure()} })
+}
+
+// promptly returns the zero value if read is slow, so that a hung /var/log does not hold up a failover.
+func promptly[T any](read func() T) (result T) {
+	done := make(chan T, 1)
+	go func() { done <- read() }()
+	select {
+	case result = <-done:
+	case <-time.After(readLimit):
+	}
+	return result
 }
 
 // measure leaves out access logs, whose text comes from clients.
@@ -58,7 +70,9 @@ func (f Files) measure() map[string]int64 {
 }
 
 // Added returns the end of what each file has gained. The service's user may own the directory, so no link is followed.
-func (f Files) Added() (text string) {
+func (f Files) Added() string { return promptly(f.added) }
+
+func (f Files) added() (text string) {
 	now := f.measure()
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		from := f.sizes[name]

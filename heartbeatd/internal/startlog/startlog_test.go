@@ -4,6 +4,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 const apacheNotice = "AH00558: apache2: Could not reliably determine the server's fully qualified domain name\n" +
@@ -51,4 +53,13 @@ func TestOnlyNewLinesOfTheServiceCount(t *testing.T) {
 	if got := strings.Join(strings.Fields(files.Added()), " "); got != "one two three" {
 		t.Errorf("got %q", got)
 	}
+}
+
+func TestHungReadIsAbandoned(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if got := promptly(func() string { time.Sleep(time.Hour); return "late" }); got != "" {
+			t.Errorf("got %q", got)
+		}
+		time.Sleep(time.Hour)
+	})
 }

@@ -2,11 +2,13 @@ package change
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
 )
 
@@ -24,8 +26,10 @@ func (c *Change) drillStandbys(ctx context.Context) error {
 		drills, err := c.s.Drills(ctx, n.name, func(_ cluster.GroupView, last cluster.DrillView) bool {
 			return edited && c.Phase == pending || last.Result == string(drillstate.Failed)
 		})
-		if err != nil {
+		if errors.Is(err, host.ErrCut) || ctx.Err() != nil {
 			return err
+		} else if err != nil {
+			c.s.Printf("Warning: the standby drill on %s has no result: %v", n.name, err)
 		}
 		for _, d := range drills {
 			before := drillstate.Result{Outcome: drillstate.Outcome(n.view.DrillOf(d.Group).Result)}

@@ -2,6 +2,7 @@ package hosttest
 
 import (
 	"context"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
@@ -22,6 +23,7 @@ func (h *twin) Drill(ctx context.Context, group string) (r drillstate.Result, er
 		if r.Outcome = drillstate.Passed; h.Sandbox != nil {
 			r = h.Sandbox(group)
 		}
+		r.Ended = time.Now()
 		if h.drilled == nil {
 			h.drilled = map[string]drillstate.Result{}
 		}
@@ -36,7 +38,7 @@ func (h *twin) Drill(ctx context.Context, group string) (r drillstate.Result, er
 func (w *World) showDrills(v *cluster.View, n *Node) {
 	for i, g := range v.Groups {
 		if n.Daemon.conf.DrillOf(i).Auto {
-			v.Drills = append(v.Drills, cluster.DrillView{Group: g.Key, Home: g.Home, Auto: true, Result: string(n.drilled[g.Key].Outcome)})
+			v.Drills = append(v.Drills, cluster.DrillView{Group: g.Key, Home: g.Home, Auto: true, Ended: n.drilled[g.Key].Ended, Result: string(n.drilled[g.Key].Outcome)})
 		}
 		for _, member := range w.members() {
 			if r := member.drilled[g.Key]; r.Outcome == drillstate.Failed && g.Owner != member.Name {

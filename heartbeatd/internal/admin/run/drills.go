@@ -35,10 +35,11 @@ func (d Drill) String() string {
 }
 
 // Drills tests the wanted groups that have automatic drills on a node and run elsewhere, and prints the results.
-// It fails only if the node is lost.
+// It fails only if the node is lost or has no status.
 func (s *Session) Drills(ctx context.Context, node string, wanted func(cluster.GroupView, cluster.DrillView) bool) (list []Drill, _ error) {
-	v, err := s.View(ctx, node)
-	if errors.Is(err, host.ErrCut) {
+	var v cluster.View
+	err := s.AwaitView(ctx, node, 5*time.Second, func(got cluster.View) (string, error) { v = got; return "", nil })
+	if err != nil {
 		return nil, err
 	}
 	for i, g := range v.Groups {

@@ -73,3 +73,14 @@ func TestMoveRefusesAStandbyThatHasFailedItsDrill(t *testing.T) {
 		runs("db", "b")(t, w)
 	})
 }
+
+func TestNoFailedRequestLetsRollingSkipTheDrill(t *testing.T) {
+	for request, requests := 0, 1; request < requests; request++ {
+		inBubble(t, upgradable, func(t *testing.T, w *hosttest.World) {
+			withDrills(t, w, packagedUnit, "upgraded", brokenService)
+			_, _ = hbWith(w, "a", hosttest.Fault{Request: request, Kind: hosttest.Fails}, "rolling upgrade -y")
+			requests = max(requests, len(w.Trace), 10)
+			runs("db", "a")(t, w)
+		})
+	}
+}

@@ -30,7 +30,7 @@ Files that COMMAND changes differ between the nodes until the last one is done, 
     hb rolling --reboot 'apt-get update && apt-get -y upgrade'
 
 With --reboot, the node on which you run the verb comes last, so run it on the active node to get only one switchover.
-The verb cannot see that node return, and exits with 3. Confirm the result with "hb status --wait" on another node.`,
+The verb cannot see that node return, and exits with 3; the node runs its drills by itself. Confirm the result with "hb status --wait" on another node.`,
 	Options: getopt.Table{{Name: "reboot", Help: "also reboot each node"}},
 	Run: func(ctx context.Context, c *call) error {
 		err := c.conclude(ctx, c.rolling(ctx))

@@ -2,6 +2,7 @@ package drillstate
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"time"
 
@@ -36,6 +37,20 @@ const (
 	owner
 )
 
+// realStart is a healthy start on this node, after which no change has been noticed. It refutes only one failure: that of the
+// drill before it, or else of a first drill within a day. Another failure shows a change in a place that is not watched.
+type realStart struct {
+	at      time.Time
+	refutes string
+}
+
+var numbers = regexp.MustCompile(`[0-9][0-9a-fx]*`)
+
+// failure identifies the reason of a failed drill, without its times, PIDs and addresses.
+func (r Result) failure() string {
+	return string(r.Fault) + ": " + numbers.ReplaceAllString(r.Reason, "")
+}
+
 // Wait returns why an automatic drill of the group with this index cannot begin yet, or "".
 func Wait(v *cluster.View, group int) string {
 	if why := Obstacle(v, group); why != "" {
@@ -52,7 +67,7 @@ func Wait(v *cluster.View, group int) string {
 func (t *Tracker) observeChanges(now time.Time, stamps [3]uint32) {
 	for i, stamp := range stamps {
 		if stamp != 0 && t.stamps[i] != 0 && stamp != t.stamps[i] {
-			t.outranked = false
+			t.started = realStart{}
 			t.need(now)
 		}
 		t.stamps[i] = cmp.Or(stamp, t.stamps[i])
@@ -78,16 +93,21 @@ func (t *Tracker) observeRole(now time.Time, v *cluster.View, g cluster.GroupVie
 		t.role = owner
 	case t.role == owner:
 	case g.State == "running" && (g.Check == cluster.CheckPassed || g.Check == cluster.CheckNone) && !slices.ContainsFunc(v.Troubles, degraded):
-		t.role, t.outranked = owner, true
+		t.role, t.started = owner, realStart{at: now}
 	default:
 		t.role = starting
 	}
-	t.outranked = t.outranked && !t.last.Worked()
+	switch s := &t.started; {
+	case t.last.Worked():
+		*s = realStart{}
+	case s.refutes == "" && t.last.Outcome == Failed && t.last.Ended.Before(s.at.Add(autoMissedAfter)):
+		s.refutes = t.last.failure()
+	}
 }
 
 // Refuted reports whether a real start has shown that the last drill's failure is no obstacle. A start checks no file system.
 func (t *Tracker) Refuted() bool {
-	return t.outranked && t.last.Outcome == Failed && t.last.Fault != FileSystem
+	return t.started.refutes == t.last.failure() && t.last.Outcome == Failed && t.last.Fault != FileSystem
 }
 
 // nextQuick is when a drill without a check of the file system is due, or zero. A failed drill is repeated, because not

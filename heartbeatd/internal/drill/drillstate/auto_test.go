@@ -133,3 +133,21 @@ func TestRealStartOutranksADrillUntilSomethingChanges(t *testing.T) {
 	n.yields.Fault = FileSystem
 	n.want(time.Hour, "q drill_failed")
 }
+
+func TestRealStartRefutesOnlyOneFailure(t *testing.T) {
+	for ranFor, want := range map[time.Duration]string{time.Hour: "q", 25 * time.Hour: "q drill_failed"} {
+		n := newNode(t)
+		n.want(5*time.Second, "")
+		n.view.Groups[0].Owner = "b"
+		n.want(ranFor, "")
+		n.view.Groups[0].Owner, n.yields = "a", Result{Outcome: Failed, Fault: Service, Reason: "[17] no network"}
+		n.want(time.Minute, want)
+		n.runGroup()
+		n.yields.Reason = "[204] no network"
+		n.want(time.Hour, "q")
+		n.yields.Reason = "/opt/app is missing"
+		if got := n.run(24 * time.Hour); !strings.HasSuffix(got, " drill_failed") {
+			t.Errorf("a new failure is hidden: %q", got)
+		}
+	}
+}

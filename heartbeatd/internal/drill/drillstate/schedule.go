@@ -68,7 +68,7 @@ type Tracker struct {
 	needed      time.Time // of the last change; a drill must begin after it
 	neededSince time.Time // of the first change that no drill has covered, or zero
 	spent       time.Time // each drill moves it ahead; see burst
-	outranked   bool      // the group has really started here, and nothing has changed since
+	started     realStart
 }
 
 // Observe takes the cluster state, and what File.Load has returned.
