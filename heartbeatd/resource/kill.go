@@ -34,11 +34,12 @@ func (r *Runner) stopOrKill(ctx context.Context, res Resource, t target, env []s
 	return r.doScript(ctx, t, "stop", env)
 }
 
-// killUnit kills a unit and those of its parts that are being stopped with it.
+// killUnit kills a unit and those of its parts and jobs that are being stopped with it.
 func (r *Runner) killUnit(ctx context.Context, unit string) {
 	args := []string{"kill", "--signal=KILL", "--", unit}
 	_, parts, _ := r.look(ctx, unit) // If systemd does not answer, the stop reports that.
-	for _, p := range parts {
+	jobs, _ := r.activeJobs(ctx, unit)
+	for _, p := range append(parts, jobs...) {
 		if p.Active == "deactivating" {
 			args = append(args, p.ID)
 		}

@@ -28,6 +28,7 @@ func (r *Runner) Obstacle(ctx context.Context, g Group, i int) string {
 		if unit := r.maskedUnit(t, u); unit != "" {
 			return fmt.Sprintf("%s is masked (run systemctl unmask %[1]s there)", unit)
 		}
+		return r.jobObstacle(ctx, u)
 	case isCompose(res), res.Spec().Has(catalog.Guest):
 		return r.scriptObstacle(ctx, t)
 	case res.Spec().IsOCF():

@@ -14,7 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
 
-// A pause has about a second, also on a busy host, so it normally starts no program.
+// A pause has about a second, also on a busy host, so it normally starts no program. Only a trigger needs systemctl.
 
 // pausePlan lists what a pause of a group acts on.
 type pausePlan struct {
@@ -66,7 +66,11 @@ func (r *Runner) CheckPause(ctx context.Context, g Group) error {
 		}
 		units = append(append(units, parts...), unit)
 	}
-	units = slices.DeleteFunc(units, isUmbrella)
+	jobs, err := r.jobsOf(ctx, units)
+	if err != nil {
+		return err
+	}
+	units = slices.DeleteFunc(append(units, jobs...), func(u systemd.Unit) bool { return isUmbrella(u) || isTrigger(u) })
 	for _, u := range units {
 		if err := r.checkPauseSettings(ctx, u); err != nil {
 			return err
@@ -93,8 +97,8 @@ func (r *Runner) checkPauseSettings(ctx context.Context, u systemd.Unit) error {
 	return err
 }
 
-// PauseGroup makes a group harmless without stopping it: it removes the virtual IPs, and freezes the systemd services,
-// containers and guests. It changes nothing if the group has another kind of resource. The caller must call resume even
+// PauseGroup makes a group harmless without stopping it: it removes the virtual IPs, stops the triggers, and freezes the
+// systemd services, containers and guests. It changes nothing if the group has another kind of resource. The caller must call resume even
 // after an error.
 func (r *Runner) PauseGroup(ctx context.Context, g Group, o GroupOptions) (resume func() error, err error) {
 	p, err := r.planPause(ctx, g)
@@ -104,8 +108,17 @@ func (r *Runner) PauseGroup(ctx context.Context, g Group, o GroupOptions) (resum
 	scripted := slices.DeleteFunc(slices.Clone(p.virtualIPs), r.removeAddress)
 	ledger := freezer.Ledger(r.o.FrozenDir)
 	targets, err := r.freezerTargets(ctx, p)
-	for _, t := range targets {
-		err = errors.Join(err, ledger.Freeze(t))
+	freeze := func(list []freezer.Target) {
+		for _, t := range list {
+			err = errors.Join(err, ledger.Freeze(t))
+		}
+	}
+	freeze(targets)
+	var triggers []string
+	for _, unit := range p.units {
+		stopped, jobs, failure := r.pauseTriggers(ctx, unit)
+		triggers, targets, err = append(triggers, stopped...), append(targets, jobs...), errors.Join(err, failure)
+		freeze(jobs)
 	}
 	release := r.host.Hold(ctx, targets, func(text string) { r.log(entityRM, "WARN", text) })
 	for _, res := range scripted {
@@ -118,6 +131,10 @@ func (r *Runner) PauseGroup(ctx context.Context, g Group, o GroupOptions) (resum
 		err := ledger.Thaw(targets)
 		for _, res := range p.virtualIPs {
 			err = errors.Join(err, r.StartAgain(ctx, res, o))
+		}
+		if len(triggers) > 0 {
+			_, failure := r.systemctl(ctx, append([]string{"start", "--"}, triggers...)...)
+			err = errors.Join(err, failure)
 		}
 		return err
 	}, err

@@ -97,6 +97,7 @@ func (e *env) pauseFreezes(word string, want ...string) {
 func TestCheckPause(t *testing.T) {
 	e := withFreezer(t)
 	e.unit("firewall.service", "LoadState=loaded\nActiveState=inactive\nRemainAfterExit=yes\n")
+	e.unit("su.timer", "LoadState=loaded\nActiveState=inactive\nTriggers=su.service\n")
 	e.unit("web.socket", "LoadState=loaded\nActiveState=inactive\n")
 	for name, property := range map[string]string{
 		"pam": "PAMName=login", "lxc": "ExecStart={ path=/usr/bin/lxc-start ; argv[]=/usr/bin/lxc-start -F }",
@@ -110,7 +111,7 @@ func TestCheckPause(t *testing.T) {
 	for word, want := range map[string]bool{
 		"db": true, "web": true, "MailTo::root": true, "Compose::/srv/app": true, "VirtualMachine::/srv/web": true,
 		"Filesystem::/srv/mail::/var/mail::none::bind": true, "Filesystem::/srv2::/var/mail::none::bind": false,
-		"firewall": false, "web.socket": false, "missing": false, "pam": false, "lxc": false, "su": false, "plain": true,
+		"firewall": false, "web.socket": true, "su.timer": false, "missing": false, "pam": false, "lxc": false, "su": false, "plain": true,
 	} {
 		if got := pausable(word); got != want {
 			t.Errorf("%s: pausable is %v", word, got)

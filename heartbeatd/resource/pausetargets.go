@@ -63,7 +63,7 @@ func (r *Runner) withProcesses(units []systemd.Unit, idle func(systemd.Unit) boo
 	for _, u := range units {
 		cgroup, exists := r.host.Cgroup(u.Cgroup)
 		switch {
-		case idle(u), isUmbrella(u) && u.Running():
+		case idle(u), isTrigger(u), isUmbrella(u) && u.Running():
 		case exists && strings.HasSuffix(u.Cgroup, ".service") && u.Sub != "exited" && !u.Crashed() && len(cgroup.Processes()) > 0:
 			services = append(services, u)
 		default:

@@ -52,7 +52,7 @@ func (r *Runner) systemctl(ctx context.Context, args ...string) (string, error) 
 
 // showAll asks systemd about units. The answers are in the order of the questions.
 func (r *Runner) showAll(ctx context.Context, units ...string) ([]systemd.Unit, error) {
-	out, err := r.systemctl(ctx, append([]string{"show", "--no-pager", "-p", systemd.AllProperties + "," + systemd.ProcessProperties + ",ControlGroup,TimeoutStartUSec,ExecMainCode", "--"}, units...)...)
+	out, err := r.systemctl(ctx, append([]string{"show", "--no-pager", "-p", systemd.AllProperties + "," + systemd.ProcessProperties + ",ControlGroup,TimeoutStartUSec,ExecMainCode,Triggers", "--"}, units...)...)
 	if err != nil {
 		return nil, fmt.Errorf("systemctl show %s: %w", strings.Join(units, " "), err)
 	}
@@ -112,6 +112,13 @@ func (r *Runner) unitState(ctx context.Context, t target) (state, string, error)
 	st, text := r.stateOf(ctx, u, parts)
 	if i := slices.IndexFunc(parts, func(p systemd.Unit) bool { return p.Running() && systemd.Template(p.ID) != "" }); st == down && i >= 0 {
 		text = PartlyActive + ": " + partText(u, parts[i]) // An instance was started without its umbrella unit.
+	} else if st == down {
+		jobs, err := r.activeJobs(ctx, t.unit)
+		if err != nil {
+			return unknown, "", err
+		} else if len(jobs) > 0 {
+			text = PartlyActive + ": " + partText(u, jobs[0])
+		}
 	}
 	return st, text, nil
 }
@@ -256,7 +263,8 @@ func (r *Runner) stopLimit(ctx context.Context, t target) time.Duration {
 	if err != nil {
 		return limit
 	}
-	for _, p := range append(parts, u) {
+	jobs, _ := r.activeJobs(ctx, t.unit)
+	for _, p := range append(append(parts, jobs...), u) {
 		limit = max(limit, p.StopTimeout+killTime)
 	}
 	return limit
@@ -277,6 +285,7 @@ func (r *Runner) stopped(ctx context.Context, t target, res Result, limit time.D
 		case st == down && !strings.Contains(text, PartlyActive):
 			res.Exit, res.Err, res.TimedOut = 0, nil, false
 			return res
+		case st == down && !late && r.stopJobs(ctx, t.unit):
 		case !res.OK():
 			return res
 		case st != moving && st != ended:

@@ -125,6 +125,9 @@ func (s *Scanner) unitRoots(spec Spec, r Resource) (roots []Root) {
 		f, _ := systemd.Find(dirs, unit)
 		return f.Unit
 	})}
+	if services.IsTrigger(unit) {
+		units = append(units, triggeredBy(dirs, unit))
+	}
 	if service := services.Find(r.Script); service != nil && systemd.Template(unit) == "" {
 		units = append(units, service.Boot...) // The instances that an umbrella unit starts.
 	}

@@ -95,8 +95,8 @@ func (s Spec) Excluded() []string {
 	return list
 }
 
-// leftovers are names of files that editors, package managers and ha_propagate leave behind on one node. Each has a dot.
-var leftovers = []string{".*.sw?", ".#*", ".ha_propagate-*", "*.dpkg-*", "*.ucf-*", "*.rpmnew", "*.rpmsave", "*.rpmorig",
+// leftovers are names of files that editors, package managers, certbot and ha_propagate leave behind on one node. Each has a dot.
+var leftovers = []string{".*.sw?", ".#*", ".ha_propagate-*", ".certbot.lock", "*.dpkg-*", "*.ucf-*", "*.rpmnew", "*.rpmsave", "*.rpmorig",
 	"*.res.2???????-??????", "global_common.conf.2???????-??????"}
 
 // IsLeftover reports whether a file that was found in a directory is left out because of its name.

@@ -51,6 +51,7 @@ type Unit struct {
 	WantedBy    []string // units that start it with them
 	RequiredBy  []string // those that cannot do without it
 	TriggeredBy []string // sockets, timers and the like that start it
+	Triggers    []string // the services that it starts, if it is a socket, a timer or a path unit
 	Source      string   // what a generator made it of: an init script, /etc/fstab, ...
 
 	StartTimeout time.Duration // TimeoutStartUSec; 0 means none
@@ -130,6 +131,8 @@ func (u *Unit) set(name, value string) {
 		u.RequiredBy = strings.Fields(value)
 	case "TriggeredBy":
 		u.TriggeredBy = strings.Fields(value)
+	case "Triggers":
+		u.Triggers = slices.DeleteFunc(strings.Fields(value), func(name string) bool { return path.Ext(name) != ".service" })
 	case "ConditionResult":
 		u.unmet = value == "no"
 	case "ConditionTimestampMonotonic":

@@ -56,7 +56,7 @@ func (h *Host) Probe(ctx context.Context, t proof.Target) proof.Result {
 	return proof.Reach{Taken: h.taken(ctx, t)}
 }
 
-// unitsOf returns the unit of a resource and its parts, or nothing if a script runs it.
+// unitsOf returns the unit of a resource, after its parts and the services that it triggers, or nothing if a script runs it.
 func (h *Host) unitsOf(ctx context.Context, r resource.Resource) (names []string, err error) {
 	how, _ := h.units.Question(ctx, r) // A missing script is reported elsewhere.
 	if how.Unit == "" {
@@ -64,7 +64,7 @@ func (h *Host) unitsOf(ctx context.Context, r resource.Resource) (names []string
 	}
 	_, _, units, err := h.units.InspectUnit(ctx, how.Unit)
 	for _, u := range units {
-		names = append(names, u.ID)
+		names = append(append(names, u.Triggers...), u.ID)
 	}
 	return names, err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
+	"path"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -51,7 +52,9 @@ func (h *Host) listeners(ctx context.Context, group int) proof.Listeners {
 	}
 	ctx, cancel := context.WithTimeout(ctx, systemdLimit)
 	defer cancel()
-	programs := slices.DeleteFunc(slices.Clone(h.groups[group].Resources), func(r resource.Resource) bool { return !r.Spec().RunsProgram() })
+	programs := slices.DeleteFunc(slices.Clone(h.groups[group].Resources), func(r resource.Resource) bool {
+		return !r.Spec().RunsProgram() || slices.Contains([]string{".timer", ".path"}, path.Ext(r.Script)) // Their jobs come and go.
+	})
 	o := &owners{hostTCP: hostTCP, pids: map[string][]int{}, complete: len(programs) > 0}
 	for _, r := range programs {
 		units, err := h.unitsOf(ctx, r)

@@ -1,0 +1,69 @@
+package resource
+
+import (
+	"strings"
+	"testing"
+)
+
+const runningJob = "LoadState=loaded\nType=oneshot\nActiveState=activating\nSubState=start\nControlGroup=/mail.service\n"
+
+func withTimer(t *testing.T, state string) *env {
+	t.Helper()
+	e := withFreezer(t)
+	e.unit("jobs.timer", "LoadState=loaded\nTriggers=mail.service\nActiveState="+state+"\n")
+	e.unit("mail.service", runningJob)
+	e.cgroup("mail.service", e.process("mail"))
+	return e
+}
+
+func TestJobStopsWithItsTrigger(t *testing.T) {
+	for _, state := range []string{"active", "inactive"} {
+		e := withTimer(t, state)
+		if _, out, _ := e.r.Status(t.Context(), ParseWord("jobs.timer")); strings.Contains(out, PartlyActive) != (state == "inactive") {
+			t.Errorf("the status of an %s timer with a running job is %q", state, out)
+		}
+		res := e.r.Stop(t.Context(), ParseWord("jobs.timer"))
+		if !res.OK() || !strings.Contains(read(t, e.dir+"/systemd/mail.service"), "=inactive") {
+			t.Errorf("the job of an %s timer has not stopped: %+v", state, res)
+		}
+	}
+}
+
+func TestJobThatRemainsFailsTheStop(t *testing.T) {
+	for _, stop := range []string{"exit 4", "echo TasksCurrent=1 >>$d/$u; state $u failed"} {
+		e := withTimer(t, "active")
+		e.unit("mail.service.stop", stop)
+		if res := e.r.Stop(t.Context(), ParseWord("jobs.timer")); res.OK() {
+			t.Errorf("%s: the stop has succeeded", stop)
+		}
+	}
+}
+
+func TestFailedJobIsNoFailureOfItsTrigger(t *testing.T) {
+	e := withTimer(t, "active")
+	e.unit("mail.service", "LoadState=loaded\nActiveState=failed\n")
+	if word, text, err := e.r.AskUnit(t.Context(), "jobs.timer"); word != Runs {
+		t.Error(text, err)
+	}
+}
+
+func TestMissingJobIsAnObstacle(t *testing.T) {
+	e := withTimer(t, "inactive")
+	e.unit("mail.service", "LoadState=not-found\nActiveState=inactive\n")
+	if got := e.r.Obstacle(t.Context(), group("node1", "jobs.timer"), 0); !strings.Contains(got, "mail.service, which is missing") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestPauseStopsTheTriggerAndFreezesItsJob(t *testing.T) {
+	e := withTimer(t, "active")
+	e.unit("mail.service", "LoadState=loaded\nActiveState=inactive\n")
+	e.pauseFreezes("jobs.timer")
+	e.unit("jobs.timer.stop", "printf '"+runningJob+"' >$d/mail.service; state $u inactive") // It fires at the last moment.
+	e.pauseFreezes("jobs.timer", "mail.service")
+	e.unit("jobs.timer.stop", "false")
+	resume, err := e.r.PauseGroup(t.Context(), group("node1", "jobs.timer"), GroupOptions{})
+	if _ = resume(); err == nil {
+		t.Error("a timer that can still fire counts as paused")
+	}
+}
