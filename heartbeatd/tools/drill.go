@@ -203,17 +203,19 @@ func (d *drill) prepare(v cluster.View) bool {
 		well = no("%s", why)
 	}
 	if d.ask != nil {
-		ctx, cancel := context.WithTimeout(d.ctx, 2*time.Second)
-		if err := d.ask(ctx); err != nil {
+		if err := d.ask(d.ctx); err != nil {
 			well = no("the service does not answer even before the switchover: %v", err)
 		}
-		cancel()
 	}
 	var along []string
 	for _, o := range v.Groups {
 		sameClass := o.Owner == g.Owner && (o.Home == v.Node) == (g.Home == v.Node)
 		if o.Key == g.Key && o.Home == g.Home || sameClass && d.alone == "" {
-			along = append(along, strings.Join(o.Resources, " "))
+			text := strings.Join(o.Resources, " ")
+			if len(text) > 120 {
+				text = "group " + o.Label()
+			}
+			along = append(along, text)
 		}
 	}
 	_, _ = fmt.Fprintf(d.stdout, "%s -> %s: %s\n", g.Owner, v.Node, strings.Join(along, "; "))

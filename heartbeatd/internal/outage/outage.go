@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"net/netip"
 	"net/url"
 	"strconv"
@@ -19,7 +18,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 )
 
-// askEvery is how often a service is asked in a drill, askWait how long it may take to answer.
+// askEvery is how often a service is asked in a drill, askWait how long a connection may take.
 const askEvery, askWait = 100 * time.Millisecond, time.Second
 
 // Asker makes the question of --url or --tcp. Each has a connection of its own: an old one would hang.
@@ -34,31 +33,13 @@ func Asker(option, to string) (func(context.Context) error, error) {
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		return nil, fmt.Errorf("%q is not a valid URL; use a value such as http://192.0.2.10/", to)
 	}
-	client := &http.Client{
-		Transport:     &http.Transport{DisableKeepAlives: true},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
-	return func(ctx context.Context) error {
-		r, err := http.NewRequestWithContext(ctx, http.MethodGet, to, nil)
-		if err != nil {
-			return err
-		}
-		a, err := client.Do(r)
-		if err != nil {
-			return err
-		}
-		_ = a.Body.Close()
-		if a.StatusCode >= 400 {
-			return errors.New(a.Status)
-		}
-		return nil
-	}, nil
+	return newPage(to, new(net.Dialer).DialContext).ask, nil
 }
 
 // Connects returns a probe that opens a TCP connection.
 func Connects(to string) func(context.Context) error {
 	return func(ctx context.Context) error {
-		c, err := new(net.Dialer).DialContext(ctx, "tcp", to)
+		c, err := (&net.Dialer{Timeout: askWait}).DialContext(ctx, "tcp", to)
 		if err != nil {
 			return err
 		}
@@ -124,8 +105,6 @@ func (p *Prober) one(ctx context.Context, ask func(context.Context) error) {
 	n := len(p.asked)
 	p.asked = append(p.asked, request{at: time.Now()})
 	p.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, askWait)
-	defer cancel()
 	err := ask(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -154,6 +133,8 @@ func (p *Prober) tally() (t tally) {
 		switch {
 		case !r.done:
 			return t
+		case errors.Is(r.err, errSkipped):
+			continue
 		case r.err != nil:
 			t.bad, t.miss = t.bad+1, r
 			if gone.IsZero() {

@@ -20,6 +20,8 @@ func TestProber(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			gone := time.Now().Add(time.Second)
 			p := NewProber(t.Context(), func(ctx context.Context) error {
+				ctx, cancel := context.WithTimeout(ctx, askWait)
+				defer cancel()
 				if d := time.Since(gone); d >= 0 && d < away {
 					<-ctx.Done()
 				}

@@ -118,8 +118,6 @@ func (d *fenceDrill) chooseProbe(ctx context.Context) (err error) {
 	if d.ask, err = outage.Asker(option, to); err != nil {
 		return usageError("--%s: %v", option, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
 	if err := d.ask(ctx); err != nil {
 		return fmt.Errorf("the service does not answer even before the drill: %w", err)
 	}
