@@ -25,6 +25,12 @@ const stopNoteEvery = 3 * time.Second
 func (d *Daemon) watchStopNote() {
 	var watch stopnote.Watch
 	var interrupted []cluster.Trouble
+	readVerb := func() []byte {
+		data, _ := infile.Read(filepath.Join(d.paths.State, stopnote.VerbFile), infile.Config)
+		d.verdicts.verbNoted.Store(stopnote.NamesVerb(data))
+		return data
+	}
+	readVerb() // A verb may have restarted the daemon.
 	for pace.Sleep(d.ctx, pace.Aligned(stopNoteEvery)) {
 		v := d.view.Load()
 		if v == nil {
@@ -34,8 +40,7 @@ func (d *Daemon) watchStopNote() {
 		if list, changed := watch.Next(stopnote.Parse(data), v, notedMachine{d}); changed {
 			d.post(cluster.HostTroubles{Source: "stopped by hb", List: list})
 		}
-		data, _ = infile.Read(filepath.Join(d.paths.State, stopnote.VerbFile), infile.Config)
-		if list := stopnote.Interrupted(data, notedMachine{d}); !slices.Equal(list, interrupted) {
+		if list := stopnote.Interrupted(readVerb(), notedMachine{d}); !slices.Equal(list, interrupted) {
 			interrupted = list
 			d.post(cluster.HostTroubles{Source: "verb of hb", List: list})
 		}

@@ -3,6 +3,7 @@ package daemon
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -17,11 +18,12 @@ const judgeEvery = time.Second
 
 // verdicts is the loop's state for the health verdict.
 type verdicts struct {
-	history health.History
-	alerter health.Alerter
-	relay   health.Relay
-	last    []cluster.Problem
-	next    time.Time
+	history   health.History
+	alerter   health.Alerter
+	verbNoted atomic.Bool // watchStopNote sets it.
+	relay     health.Relay
+	last      []cluster.Problem
+	next      time.Time
 }
 
 // resume continues with what the previous incarnation knew.
@@ -38,6 +40,7 @@ func (s *verdicts) judge(v *cluster.View) {
 // reportVerdict sends the alerts that are due, and reports whether the problems differ from those of the last call.
 func (d *Daemon) reportVerdict(now time.Time, v *cluster.View) (changed bool) {
 	s := &d.verdicts
+	s.alerter.VerbNoted = s.verbNoted.Load()
 	for _, a := range s.alerter.Step(now, *v) {
 		d.alerts.Tell(d.names.Alert(a))
 	}

@@ -143,10 +143,11 @@ func differences(node, file string, uses []Use, running []control.Resource) (lis
 	return list
 }
 
-// isBeingAdded reports whether hb add is still filling a mirror, for which it uses a file of its own.
+// isBeingAdded reports whether hb add is still filling a mirror, for which it uses a file of its own. That becomes a
+// link shortly before drbd.conf gets the mirror.
 func isBeingAdded(resource string) bool {
 	info, err := os.Lstat("/run/hb_init/" + resource + ".conf")
-	return err == nil && info.Mode().IsRegular()
+	return err == nil && (info.Mode().IsRegular() || time.Since(info.ModTime()).Abs() < time.Minute)
 }
 
 // keyTroubles reports the certificates of a node once, although all its mirrors use them.

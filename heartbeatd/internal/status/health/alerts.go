@@ -30,6 +30,10 @@ const KindAlertsBroken = "alert_undeliverable"
 
 // Alerter turns successive verdicts into alerts. The zero value is ready for use.
 type Alerter struct {
+	// VerbNoted says that this node has the note which a verb of hb keeps on all nodes while it works.
+	VerbNoted bool
+
+	hasRun  map[string]bool            // by group
 	open    []*episode                 // the oldest first
 	repairs map[string]reportedRepairs // by mirror
 }
@@ -57,11 +61,12 @@ func idOf(p cluster.Problem) episodeID {
 // Step takes the View at the given time, with its verdict, and returns the alerts that this node has to send.
 func (a *Alerter) Step(now time.Time, v cluster.View) (alerts []cluster.Alert) {
 	present := a.update(now, Of(v).Problems)
+	a.noteRunning(v)
 	var resolved []*episode
 	a.open = slices.DeleteFunc(a.open, func(e *episode) bool {
 		switch {
 		case present[e]:
-			if due := e.due(); !due.IsZero() && !now.Before(due) {
+			if due := e.due(); !due.IsZero() && !now.Before(due) && !a.planned(now, e, v) {
 				e.sent = e.Severity
 				alerts = append(alerts, e.alert(v))
 			}

@@ -23,3 +23,6 @@ func Interrupted(data []byte, m Machine) []cluster.Trouble {
 	t := problem.Trouble{Kind: health.KindInterrupted, Subject: record.Value.Node, Text: "a command was interrupted on " + record.Value.Node}
 	return []cluster.Trouble{cluster.Trouble(t.Quote(": ", record.Value.Title))}
 }
+
+// NamesVerb reports whether a VerbFile with this content belongs to a verb that runs or was interrupted.
+func NamesVerb(data []byte) bool { return len(Interrupted(data, withoutVerb{})) > 0 }
