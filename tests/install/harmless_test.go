@@ -44,6 +44,7 @@ var harmlessRows = []harmlessRow{
 	{"dovecot", "dovecot-imapd", []harmlessState{hardened, silenced}},
 	{"smbd", "samba smbclient", []harmlessState{hardened, saturated}},
 	{"nginx", "nginx curl", []harmlessState{hardened, crowded}},
+	{"php8.2-fpm", "php8.2-fpm libfcgi-bin", []harmlessState{{name: "stock", verdict: "^0 "}, silenced}},
 	{"apache2", "apache2 curl", []harmlessState{hardened, silenced}},
 }
 

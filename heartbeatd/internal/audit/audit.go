@@ -65,6 +65,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	a.checkTLS(time.Now())
 	a.checkSnapshots()
 	a.checkBackups()
+	a.checkCron()
 	for _, f := range a.filesystems {
 		a.checkHiddenData(f)
 	}

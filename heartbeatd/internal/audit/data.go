@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
 // location is a directory in which a service keeps data.
@@ -47,7 +48,7 @@ func (a *audit) locations(s service) ([]location, error) {
 		return []location{{dir: s.Args[0], source: "its project directory"}}, nil
 	case spec.GuestDir() != "": // checkGuest looks at the disks.
 		return []location{{dir: spec.GuestDir(), source: "the guest's directory"}}, nil
-	case s.stock != nil && len(s.stock.Data) == 0:
+	case services.IsTrigger(s.Raw), s.stock != nil && len(s.stock.Data) == 0:
 		return nil, nil
 	case s.custom: // A script can give the service any configuration file.
 		return nil, errUnknownService

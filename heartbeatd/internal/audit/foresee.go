@@ -1,11 +1,14 @@
 package audit
 
-import "example.org/classicha.git/heartbeatd/config"
+import (
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
+)
 
 // NoMetadata is part of the finding for a disk on which the mirror has not been created.
 const NoMetadata = "has no DRBD metadata"
 
-// ForeseeData returns what Check will find about the data of the services, once the present contents of each mount
+// ForeseeData returns what Check will find about cron and the data of the services, once the present contents of each mount
 // point have been copied onto its file system.
 func (h *Host) ForeseeData(c *config.Config) config.Findings {
 	if c.Resources == nil {
@@ -14,10 +17,13 @@ func (h *Host) ForeseeData(c *config.Config) config.Findings {
 	a := &audit{Host: h, conf: c, groups: c.Resources.Groups}
 	a.findFilesystems()
 	for _, f := range a.filesystems {
-		f.mounted = true
+		if f.mounted = true; catalog.IsDRBDDevice(f.device) {
+			a.mirrors = append(a.mirrors, mirror{by: f.entry})
+		}
 	}
 	for _, s := range a.services() {
 		a.checkData(s)
 	}
+	a.checkCron()
 	return a.found
 }

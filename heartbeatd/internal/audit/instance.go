@@ -1,6 +1,8 @@
 package audit
 
 import (
+	"strings"
+
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
@@ -51,11 +53,11 @@ func (a *audit) settings(s service) (settings, error) {
 func (a *audit) preparation(s service) string {
 	switch conf, err := a.settings(s); {
 	case err != nil:
-	case s.is("mariadb") && conf.values[IgnoresLostFound].file == "":
+	case s.is("mariadb") && !a.isOracle(s) && conf.values[IgnoresLostFound].file == "":
 		return "make MariaDB ignore the directory lost+found"
 	case s.is("redis") && !conf.isRedisCache():
 		if !conf.is("appendonly", "yes") || !conf.is("appendfsync", "always") || conf.is("no-appendfsync-on-rewrite", "yes") || a.lacksAppendOnlyFile(s, &conf) {
-			return "make Redis write each change to an append-only file"
+			return "make " + strings.ToUpper(s.stock.Account[:1]) + s.stock.Account[1:] + " write each change to an append-only file"
 		}
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/internal/needs"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
@@ -43,6 +44,8 @@ func (h *Host) Layout(word string) services.Layout {
 		if len(s.stock.Data) > 0 {
 			l.Data, gaps.Data = a.dataDirs(s)
 		}
+		l.Config = slices.DeleteFunc(l.Config, func(p string) bool { return needs.Within(p, l.Data...) })
+		l.Needs = slices.DeleteFunc(a.startFiles(s), func(n needs.Need) bool { return !a.exists(n.Name) })
 	}
 	if l.PrepareText = a.preparation(s); l.PrepareText != "" {
 		l.Prepare = services.PrepareScript(word)
@@ -68,7 +71,7 @@ func (a *audit) dataDirs(s service) (dirs []string, incomplete bool) {
 				dir = stock
 			}
 		}
-		if !isSystemDir(dir) && !a.holdsSSHKeys(dir) && !(catalog.FS{Type: a.mountOf(dir).Type}).IsShared() {
+		if isFile := l.served && a.exists(dir) && !a.isDir(dir); !isFile && !isSystemDir(dir) && !a.holdsSSHKeys(dir) && !(catalog.FS{Type: a.mountOf(dir).Type}).IsShared() {
 			dirs = append(dirs, dir)
 		}
 	}
@@ -113,6 +116,10 @@ func (a *audit) configPaths(s service) []string {
 	}
 	if s.is("apache") && s.instance != "" {
 		paths = append(paths, "/etc/apache2-"+s.instance)
+	}
+	paths = append(paths, a.certificates(s, paths)...)
+	if s.is("apache") || s.is("nginx") {
+		paths = append(paths, a.applicationConfig(s)...)
 	}
 	slices.Sort(paths)
 	return outermost(slices.DeleteFunc(paths, func(p string) bool { return !path.IsAbs(p) || !a.exists(p) }))

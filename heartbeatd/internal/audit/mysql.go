@@ -131,13 +131,22 @@ func (a *audit) checkMySQL(s service) {
 	if flush := "innodb_flush_log_at_trx_commit"; conf.is(flush, "0") || conf.is(flush, "2") {
 		a.add(config.Warn, s.Pos, "set it to 1 on all nodes", effect, s.name(), a.Name, conf.location(flush).source+" is not 1")
 	}
-	if conf.values["log_bin"].file != "" && !conf.is("log_bin", "off") && !conf.is("sync_binlog", "1") {
+	decided := conf.values["log_bin"].file != ""
+	if a.isOracle(s) { // It has a binary log by default, and syncs it.
+		decided = conf.values["sync_binlog"].file != ""
+	}
+	if decided && !conf.is("log_bin", "off") && !conf.is("sync_binlog", "1") {
 		a.add(config.Warn, s.Pos, "set sync_binlog = 1 on all nodes", effect, s.name(), a.Name, "it has a binary log, and sync_binlog is not set to 1")
 	}
-	if data.visible() && a.exists(data.path+"/lost+found") && conf.values[IgnoresLostFound].file == "" {
+	if !a.isOracle(s) && data.visible() && a.exists(data.path+"/lost+found") && conf.values[IgnoresLostFound].file == "" {
 		a.add(config.Warn, s.Pos, "run "+a.helper()+" prepare "+s.Raw+" on all nodes, and restart the service",
 			"%s on %s takes %s/lost+found for a database, so mariadb-dump --all-databases fails", s.name(), a.Name, data.path)
 	}
+}
+
+// isOracle tells MySQL from MariaDB, for which mysql.service and mysqld.service are only aliases.
+func (a *audit) isOracle(s service) bool {
+	return strings.HasPrefix(s.unit["Id"], "mysql") && !slices.ContainsFunc([]string{"/usr/sbin/mariadbd", "/usr/libexec/mariadbd", "/usr/bin/aria_chk"}, a.exists)
 }
 
 // IgnoresLostFound is a setting of its own, because the values of that option add up.

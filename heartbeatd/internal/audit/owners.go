@@ -17,10 +17,6 @@ type Node struct {
 	Run  func(script string) (output string, err error)
 }
 
-// serviceAccounts are the names of the user and the group that own the data of a stock service. They are compared even
-// if the mirror is not mounted.
-var serviceAccounts = map[string]string{"postgresql": "postgres", "mariadb": "mysql", "redis": "redis", "cyrus": "cyrus"}
-
 // walkScript prints the owners of the files in a mounted file system. The top levels get a walk of their own, because
 // the limit could otherwise be used up inside one large directory.
 const walkScript = `walk() {
@@ -72,8 +68,8 @@ func (a *audit) compareGroupOwners(group int, nodes [2]Node) error {
 			level = config.Info
 		case s.Script == catalog.Compose: // Containers have their own accounts, and the host's names for their IDs mean nothing.
 			level = config.Info
-		case s.stock != nil && serviceAccounts[s.stock.Name] != "":
-			essential = append(essential, serviceAccounts[s.stock.Name])
+		case s.stock != nil && s.stock.Account != "":
+			essential = append(essential, s.stock.Account)
 		}
 	}
 	found := map[string][]string{}

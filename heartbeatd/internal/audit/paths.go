@@ -127,6 +127,12 @@ func (a *audit) exists(name string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
+func (a *audit) isDir(name string) bool {
+	file, _ := a.onDisk(name)
+	info, err := os.Stat(file)
+	return err == nil && info.IsDir()
+}
+
 // glob expands a pattern in lexical order. A directory that does not exist is no error, but one that cannot be read is.
 func (a *audit) glob(pattern string) (matches []string, err error) {
 	dir, base := path.Split(path.Clean(pattern))

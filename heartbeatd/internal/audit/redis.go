@@ -11,9 +11,11 @@ import (
 
 // redisSettings returns the settings with which Redis would start: its defaults, its file, and the options of its unit.
 func (a *audit) redisSettings(s service) (settings, error) {
-	files := []string{"/etc/redis/redis.conf", "/etc/redis.conf"}
+	dir := s.stock.Config[0]
+	stem := path.Join(dir, path.Base(dir))
+	files := []string{stem + ".conf", dir + ".conf"}
 	if s.instance != "" {
-		files = []string{"/etc/redis/redis-" + s.instance + ".conf"}
+		files = []string{stem + "-" + s.instance + ".conf"}
 	}
 	command := s.unit.command()
 	if len(command) > 1 && strings.HasPrefix(command[1], "/") {
@@ -75,9 +77,9 @@ func (a *audit) checkRedis(s service) {
 	case !conf.is("appendonly", "yes"):
 		a.add(config.Warn, s.Pos, "do not just edit the file, because Redis would then start empty; on the active node, run "+a.helper()+" prepare "+s.Raw+" and then hb apply", effect, s.name(), a.Name, `appendonly is not "yes"`)
 	case !conf.is("appendfsync", "always"):
-		a.add(config.Warn, s.Pos, "run redis-cli config set appendfsync always, and set it in the file on all nodes", effect, s.name(), a.Name, `appendfsync is not "always"`)
+		a.add(config.Warn, s.Pos, "run "+s.stock.Account+"-cli config set appendfsync always, and set it in the file on all nodes", effect, s.name(), a.Name, `appendfsync is not "always"`)
 	case conf.is("no-appendfsync-on-rewrite", "yes"):
-		a.add(config.Warn, s.Pos, "run redis-cli config set no-appendfsync-on-rewrite no, and set it in the file on all nodes", effect, s.name(), a.Name, `no-appendfsync-on-rewrite is "yes"`)
+		a.add(config.Warn, s.Pos, "run "+s.stock.Account+"-cli config set no-appendfsync-on-rewrite no, and set it in the file on all nodes", effect, s.name(), a.Name, `no-appendfsync-on-rewrite is "yes"`)
 	}
 }
 
@@ -89,7 +91,7 @@ func (a *audit) checkAppendOnlyFile(s service, conf *settings) {
 		return
 	}
 	if a.lacksAppendOnlyFile(s, conf) {
-		a.add(config.Fail, s.Pos, `if Redis is running, run "`+services.RedisEnableAOF+`" before any restart or switchover; otherwise set "appendonly no" before it starts; see hb_service(8)`,
+		a.add(config.Fail, s.Pos, `if Redis is running, run "`+strings.Replace(services.RedisEnableAOF, "redis", s.stock.Account, 1)+`" before any restart or switchover; otherwise set "appendonly no" before it starts; see hb_service(8)`,
 			`%s would lose all its keys at the next start: %s has "appendonly yes", but %s on %s has no append-only file, and Redis does not read its dump instead`,
 			s.name(), conf.values["appendonly"].file, dir, a.Name)
 	}

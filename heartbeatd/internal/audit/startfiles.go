@@ -14,10 +14,14 @@ import (
 )
 
 // StartFiles returns the keys, certificates and log directories that a service's configuration names, and without which
-// it does not start. They may differ between the nodes, so the comparison of files leaves them out.
+// it does not start.
 // A configuration that cannot be read names nothing.
-func (h *Host) StartFiles(word string) (list []needs.Need) {
+func (h *Host) StartFiles(word string) []needs.Need {
 	a, s := h.examine(word)
+	return a.startFiles(s)
+}
+
+func (a *audit) startFiles(s service) (list []needs.Need) {
 	conf, _ := a.settings(s)
 	var owner unix.Stat_t // PostgreSQL opens its files as the user that owns the instance.
 	add := func(kind needs.Kind, name string) {

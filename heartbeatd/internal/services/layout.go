@@ -4,6 +4,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/needs"
 )
 
 // GuardName is the drop-in that keeps a unit from starting while the mirror is not mounted.
@@ -21,6 +23,8 @@ type Layout struct {
 	With    []string `json:"with"`    // further resources that use the data, and belong before it in its group
 	Unknown string   `json:"unknown"` // sentences about what is not known, if anything
 	Gaps    Gaps     `json:"-"`       // Unknown explains these.
+
+	Needs []needs.Need `json:"-"` // Its configuration names these files and directories.
 
 	// Prepare is a repeatable script that must run before the service is stopped and copied to a mirror.
 	// PrepareText describes it for a plan. Both are empty if there is nothing to do.
@@ -61,7 +65,7 @@ type Gaps struct{ Data, Config, Check bool }
 func (g Gaps) Explain(resource string) string {
 	var sentences []string
 	if g.Data {
-		sentences = append(sentences, "The data directories of "+resource+" are unknown: name all of them after the disk, as in /dev/sdb:DIR,DIR.")
+		sentences = append(sentences, "The data directories of "+resource+" are unknown: name all of them after the disk, as in DISK:DIR,DIR.")
 	}
 	if g.Config {
 		sentences = append(sentences, "The configuration files of "+resource+` are unknown, so they are neither copied nor compared: add "same PATH..." to haext.cf.`)

@@ -16,6 +16,11 @@ type Service struct {
 	Name  string   // the name for its group; empty if the resource's argument gives a better one
 	Units []string // the names by which haresources may call it; an instance such as postgresql@15-main counts too
 
+	// NamesNoGroup is set if Name would mislead as the name of a group.
+	NamesNoGroup bool
+	// Account is the user and the group that own the data. Its IDs are compared even if the mirror is not mounted.
+	Account string
+
 	// Data are the directories in which the stock configuration keeps data. The first is the default mount point.
 	Data []string
 	// MoreData are like Data, but only other distributions have them.
@@ -39,6 +44,8 @@ type Service struct {
 	// Monitor is the options and the check of a monitor line that is run in addition to the status.
 	// It must pass with any working configuration. The check of Helper gets the resource as its argument.
 	Monitor string
+	// CheckSince is the first release whose Helper has the check, if that is recent.
+	CheckSince string
 	// FormerCheck is the check that older releases wrote.
 	FormerCheck string
 	// Instances is set if the unit may be an umbrella for independent servers. Helper checks each, and judges its recovery.
@@ -78,7 +85,7 @@ const helperCheck = Helper + " check"
 
 var table = []Service{
 	{
-		Name: "postgresql", TestsFiles: true, Units: []string{"postgresql"},
+		Name: "postgresql", Account: "postgres", TestsFiles: true, Units: []string{"postgresql"},
 		Data: []string{"/var/lib/postgresql"}, MoreData: []string{"/var/lib/pgsql"},
 		// The umbrella unit starts every instance whose start.conf says "auto", and an instance can be enabled by itself.
 		Boot:         []string{"postgresql.service", "postgresql@*.service"},
@@ -98,7 +105,7 @@ var table = []Service{
 		Recovery: Recovery{Workers: `^postgres: (\S+: )?(startup|checkpointer)\b`, Sign: `: startup\b`, Unless: `: walreceiver\b`},
 	},
 	{
-		Name: "mariadb", TestsFiles: true, Units: []string{"mariadb", "mysql", "mysqld"},
+		Name: "mariadb", Account: "mysql", TestsFiles: true, Units: []string{"mariadb", "mysql", "mysqld"},
 		Data:   []string{"/var/lib/mysql"},
 		Boot:   []string{"mariadb.socket", "mariadb-extra.socket"},
 		Config: []string{"/etc/mysql"}, MoreConfig: []string{"/etc/my.cnf", "/etc/my.cnf.d"},
@@ -107,7 +114,7 @@ var table = []Service{
 		Listen: `The database needs "bind-address = *" in its section [mysqld], and no skip-networking`,
 	},
 	{
-		Name: "redis", Units: []string{"redis-server", "redis"},
+		Name: "redis", Account: "redis", Units: []string{"redis-server", "redis"},
 		Data:   []string{"/var/lib/redis"},
 		Config: []string{"/etc/redis"}, MoreConfig: []string{"/etc/redis.conf"},
 		Monitor: ProtocolMonitor, Process: "redis-server", Recovery: Recovery{Workers: "."},
@@ -115,7 +122,15 @@ var table = []Service{
 		Listen: `Redis needs "bind * -::*" and "requirepass PASSWORD" in redis.conf`,
 	},
 	{
-		Name: "cyrus", Units: []string{"cyrus-imapd"},
+		Name: "redis", NamesNoGroup: true, Account: "valkey", Units: []string{"valkey-server", "valkey"},
+		Data:    []string{"/var/lib/valkey"},
+		Config:  []string{"/etc/valkey"},
+		Monitor: ProtocolMonitor, CheckSince: "0.5.0", Process: "valkey-server", Recovery: Recovery{Workers: "."},
+		Hint:   `Valkey accepts clients at the virtual IP only if "bind" includes it and a password is set with "requirepass".`,
+		Listen: `Valkey needs "bind * -::*" and "requirepass PASSWORD" in valkey.conf`,
+	},
+	{
+		Name: "cyrus", Account: "cyrus", Units: []string{"cyrus-imapd"},
 		Data:       []string{"/var/lib/cyrus", "/var/spool/cyrus", "/var/spool/sieve"},
 		Config:     []string{"/etc/imapd.conf", "/etc/cyrus.conf"},
 		MoreConfig: []string{"/etc/default/cyrus-imapd", "/etc/sysconfig/cyrus-imapd", "/etc/sasldb2", "/etc/sasl2/sasldb2"},
@@ -162,6 +177,12 @@ var table = []Service{
 		Monitor: ProtocolMonitor, Process: "apache2|httpd|/usr/sbin/apach",
 	},
 	{
+		// There is no Data: the web server's configuration names the application's files.
+		Name: "php-fpm", NamesNoGroup: true, Units: []string{"php-fpm"},
+		Config: []string{"/etc/php"}, MoreConfig: []string{"/etc/php.ini", "/etc/php.d", "/etc/php-fpm.conf", "/etc/php-fpm.d"},
+		Monitor: ProtocolMonitor, CheckSince: "0.5.0", Process: `php-fpm[0-9.]*`,
+	},
+	{
 		Units: []string{"VirtualMachine"}, StatusIsEnough: true,
 	},
 	{
@@ -174,6 +195,9 @@ var table = []Service{
 // It returns nil for a service that is not in the table.
 func Find(resource string) *Service {
 	name, _ := split(resource)
+	if rest, ok := strings.CutPrefix(name, "php"); ok && strings.HasPrefix(strings.TrimLeft(rest, "0123456789."), "-fpm") { // Debian has php8.2-fpm.
+		name = "php" + strings.TrimLeft(rest, "0123456789.")
+	}
 	if i := slices.IndexFunc(table, func(s Service) bool { return slices.Contains(s.Units, name) }); i >= 0 {
 		return &table[i]
 	}

@@ -97,13 +97,29 @@ func unixListeners(table string, inodes map[string]bool) (names []string) {
 
 // HasClients reports whether a connection to one of the ports has been accepted and is still established.
 // Hung workers lose theirs when the clients give up.
+// Unix sockets count only if there is no other kind, because the processes of a mail server use them among themselves.
 func HasClients(list []Endpoint) bool {
+	if !slices.ContainsFunc(list, func(e Endpoint) bool { return e.Network != "unix" }) {
+		return hasUnixClients(list)
+	}
 	for _, name := range tcpTables {
 		table, _ := os.ReadFile(name)
 		for port := range acceptedPorts(string(table)) {
 			if slices.ContainsFunc(list, func(e Endpoint) bool { return strings.HasSuffix(e.Address, fmt.Sprint(":", port)) }) {
 				return true
 			}
+		}
+	}
+	return false
+}
+
+func hasUnixClients(list []Endpoint) bool {
+	const connected = "03"
+	table, _ := os.ReadFile("/proc/net/unix")
+	for line := range strings.Lines(string(table)) {
+		f := strings.Fields(line)
+		if len(f) == 8 && f[5] == connected && f[6] != "0" && slices.ContainsFunc(list, func(e Endpoint) bool { return strings.HasSuffix(e.Address, f[7]) }) {
+			return true
 		}
 	}
 	return false

@@ -49,6 +49,7 @@ var protocols = map[string]protocol{
 	"cyrus":   {silentWhenFull: true, prefer: mailPorts, dialogs: mailDialogs},
 	"dovecot": {silentWhenFull: true, prefer: mailPorts, dialogs: append(slices.Clone(mailDialogs), dialog{name: knocking.name, talk: knockDovecot})},
 	"samba":   {silentWhenFull: true, prefer: []string{"445", "tcp"}, dialogs: []dialog{{name: "SMB", talk: askSMB}}},
+	"php-fpm": {silentWhenFull: true, dialogs: []dialog{{name: knocking.name, talk: knock}}},
 	"apache":  web,
 	"nginx":   web,
 }

@@ -1,0 +1,71 @@
+package audit
+
+import (
+	"path"
+	"strings"
+	"testing"
+)
+
+func TestFilesOfAnApplication(t *testing.T) {
+	const apache, nginx, pem = "/etc/apache2/apache2.conf", "/etc/nginx/nginx.conf", "-----BEGIN CERTIFICATE-----"
+	for _, c := range []struct {
+		word         string
+		files        tree
+		data, config string
+	}{
+		{"apache2", tree{apache: "Alias /wiki \"/var/lib/wiki/\"\nServerAlias /srv\nAlias /icons/ /usr/share/icons/\nAlias /robots.txt /srv/robots.txt\nAlias /gone /gone",
+			"/var/lib/wiki/settings": "-> /etc/wiki/settings", "/var/lib/wiki/hosts": "-> /etc/hosts", "/etc/wiki/settings": "", "/etc/hosts": "", "/srv/robots.txt": "", "/usr/share/icons/": ""},
+			"/var/lib/wiki", "/etc/apache2 /etc/wiki"},
+		{"apache2", tree{apache: "AliasMatch ^/a/(.*)$ \\\n /srv/a/$1\n<Location /b>\nalias /srv/b\n</Location>", "/srv/a/": "", "/srv/b/": ""}, "/srv/a /srv/b", "/etc/apache2"},
+		{"nginx", tree{nginx: "root /usr/share/app; location /m/ { alias /srv/media/; }", "/srv/media/": "", "/usr/share/app/files": "-> /var/lib/app", "/var/lib/app/": "",
+			"/usr/share/app/logs": "-> /var/log/app", "/var/log/app/": ""}, "/srv/media /var/lib/app", "/etc/nginx"},
+		{"apache2", tree{apache: "SSLCertificateFile /etc/ssl/a.pem\nSSLCertificateKeyFile /etc/ssl/snakeoil.key", "/etc/ssl/a.pem": "-> 2027.pem", "/etc/ssl/2027.pem": pem, "/etc/ssl/snakeoil.key": pem},
+			"", "/etc/apache2 /etc/ssl/2027.pem /etc/ssl/a.pem"},
+		{"nginx", tree{nginx: "ssl_certificate /etc/letsencrypt/live/a/cert.pem;", "/etc/letsencrypt/live/a/cert.pem": "-> ../../archive/1.pem", "/etc/letsencrypt/archive/1.pem": pem},
+			"", "/etc/nginx /etc/letsencrypt"},
+		{"haproxy", tree{"/etc/haproxy/haproxy.cfg": "ca-base /etc/ssl\nbind :443 ssl crt /etc/ssl/a.pem\n# crt /etc/ssl/b.pem", "/etc/ssl/a.pem": pem, "/etc/ssl/b.pem": pem}, "", "/etc/haproxy /etc/ssl/a.pem"},
+		{"php8.2-fpm", tree{"/etc/php/": ""}, "", "/etc/php"},
+		{"valkey-server", tree{"/etc/valkey/valkey.conf": "dir /data"}, "/data", "/etc/valkey"},
+	} {
+		h := Host{Root: t.TempDir()}
+		c.files.write(t, h.Root)
+		if l := h.Layout(c.word); strings.Join(l.Data, " ") != c.data || strings.Join(l.Config, " ") != c.config || l.Gaps.Data || l.Gaps.Config {
+			t.Errorf("got %+v, want the data %q and the configuration %q", l, c.data, c.config)
+		}
+	}
+}
+
+func TestPreparationOfForks(t *testing.T) {
+	h, _ := scenario{haresources: onMirror, files: tree{"/etc/my.cnf": "[mysqld]", "/etc/valkey/valkey.conf": "dir /data"},
+		units: map[string]Unit{"mysqld.service": {}, "mariadb.service": {}}}.host(t)
+	for word, want := range map[string]string{"mysqld": "", "mariadb": "make MariaDB ignore the directory lost+found", "valkey": "make Valkey write each change to an append-only file"} {
+		if got := h.Layout(word).PrepareText; got != want {
+			t.Errorf("%s: got %q, want %q", word, got, want)
+		}
+	}
+}
+
+func TestCronJobsThatUseTheMirror(t *testing.T) {
+	const table, always = "/etc/cron.d/wiki", "* * * * * www-data "
+	named := []string{"INFO uses /srv/wiki"}
+	run(t, []scenario{
+		{"argument", onMirror, tree{table: always + "php /srv/wiki/job.php"}, nil, nil, named},
+		{"variable", onMirror, tree{"/var/spool/cron/crontabs/www": "D = /srv\n@daily job >$D/wiki"}, nil, nil, named},
+		{"script", onMirror, tree{table: always + "/opt/job", "/opt/job": "#!/bin/sh\ncd '/srv/wiki'"}, nil, nil, named},
+		{"daily", onMirror, tree{"/etc/cron.daily/job": "#!/bin/sh\n# hb active wiki\nrm /srv/wiki/x"}, nil, nil, named},
+		{"other paths", onMirror, tree{table: "#" + always + "/srv/job\n" + always + "curl http://host/srv/x >/srv2/log"}, nil, nil, nil},
+		{"own test", onMirror, tree{table: always + "mountpoint -q /srv && /srv/job"}, nil, nil, nil},
+		{"not compared", onMirror, tree{table: always + "hb active wiki && /srv/job"}, nil, nil, []string{"WARN same " + table}},
+	})
+}
+
+func FuzzPathsIn(f *testing.F) {
+	f.Add("ssl_cert = </etc/a.pem")
+	f.Fuzz(func(t *testing.T, line string) {
+		for _, name := range pathsIn(line) {
+			if !path.IsAbs(name) || strings.ContainsAny(name, " \n*") {
+				t.Errorf("%q is not a plain path", name)
+			}
+		}
+	})
+}

@@ -1,0 +1,86 @@
+package audit
+
+import (
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/needs"
+)
+
+var (
+	pathInText = regexp.MustCompile(`(?:^|[\s"'=:<>(;&|])(/[\w.@+,/-]+)`)
+	aboutTLS   = regexp.MustCompile(`(?i)ssl|tls|crt|cert`)
+	// Packages create these files on each node.
+	nodeCertificate = regexp.MustCompile(`snakeoil|/ca-(certificates|bundle)\b|^/etc/pki/(ca-trust|dovecot|cyrus-imapd)/|^/usr/(share|lib)/`)
+)
+
+// pathsIn returns the absolute paths in a line of a configuration file or a script.
+func pathsIn(line string) (paths []string) {
+	if strings.HasPrefix(strings.TrimSpace(line), "#") {
+		return nil
+	}
+	for _, m := range pathInText.FindAllStringSubmatch(line, -1) {
+		paths = append(paths, path.Clean(m[1]))
+	}
+	return paths
+}
+
+// certificates returns the paths that give a standby the certificates and keys of a service, also after a renewal.
+func (a *audit) certificates(s service, configuration []string) (paths []string) {
+	var named []string
+	for _, need := range a.startFiles(s) {
+		if need.Kind == needs.File {
+			named = append(named, need.Name)
+		}
+	}
+	if s.is("haproxy") || s.is("dovecot") || s.is("cyrus") { // startFiles does not know their syntax.
+		named = a.pemFiles(configuration)
+	}
+	for _, name := range named {
+		switch target := a.resolve(name).path; {
+		case nodeCertificate.MatchString(target), generatedKey.MatchString(target), needs.Within(target, needs.Volatile...), strings.ContainsAny(name+target, " \t#"):
+		case within(target, certbotDir): // A renewal adds files, and changes the links to them.
+			paths = append(paths, name, certbotDir)
+		case a.isLink(name):
+			paths = append(paths, name, target)
+		default:
+			paths = append(paths, name)
+		}
+	}
+	return paths
+}
+
+const certbotDir = "/etc/letsencrypt"
+
+func (a *audit) isLink(name string) bool {
+	_, err := os.Readlink(a.Root + name)
+	return err == nil
+}
+
+// pemFiles returns those that the configuration names in a line about TLS.
+func (a *audit) pemFiles(configuration []string) (found []string) {
+	var files []string
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(configuration))) {
+		for _, below := range []string{"", "/*.c*", "/conf.d/*.c*"} {
+			if path.IsAbs(name) {
+				matches, _ := a.glob(name + below)
+				files = append(files, matches...)
+			}
+		}
+	}
+	for _, file := range files {
+		text, _ := a.read(file)
+		for line := range strings.Lines(text) {
+			if aboutTLS.MatchString(line) {
+				found = append(found, pathsIn(line)...)
+			}
+		}
+	}
+	return slices.DeleteFunc(found, func(name string) bool {
+		text, _ := a.read(name)
+		return !strings.Contains(text, "-----BEGIN ")
+	})
+}
