@@ -6,12 +6,14 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/clientapi"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/hlog"
 )
@@ -73,7 +75,12 @@ func (b backend) View() cluster.View {
 	return v
 }
 
-func (b backend) Param(name string) (string, bool) { return b.d.conf.HA.Param(name) }
+func (b backend) Param(name string) (string, bool) {
+	if group, ok := strings.CutPrefix(name, overview.ActiveParam); ok {
+		return string(overview.ActiveHere(b.View(), group)), true
+	}
+	return b.d.conf.HA.Param(name)
+}
 
 func (b backend) ClientJoined(name string, pid int, casual bool) {
 	if !casual {

@@ -42,6 +42,9 @@ type Answers struct {
 	Disk     string // the same name on both nodes; "": none
 	Mount    string
 	Binds    []string // the data directories, if there are several
+	Name     string   // of the first group; "": after its service
+	FSType   string   // "": ext4
+	Sync     bool     // The mirror is mounted with the option sync.
 	Slot     storage.Slot
 	Devices  []Device
 	Witness  string
@@ -276,6 +279,11 @@ func (a *Answers) Unknowns() (list []string) {
 	for _, word := range a.Services {
 		gaps := a.layout(word).Gaps
 		gaps.Data = gaps.Data && !a.namedDirs
+		gaps.Config = gaps.Config && !a.sets("same", "")
+		gaps.Check = gaps.Check && !slices.ContainsFunc(a.Lines, func(l Line) bool {
+			words := strings.Fields(l.Text)
+			return len(words) > 2 && words[0] == "monitor" && words[1] == word
+		})
 		if text := gaps.Explain(word); text != "" {
 			list = append(list, text)
 		}
@@ -349,6 +357,27 @@ func (a *Answers) SetDisk(s string) error {
 	return nil
 }
 
+// SetName takes the name of the first group, or "".
+func (a *Answers) SetName(s string) error {
+	if a.Name = s; s == "" {
+		return nil
+	}
+	return word("group name", s, "a name such as wiki")
+}
+
+// SetFSType takes ext4, xfs or "".
+func (a *Answers) SetFSType(s string) error {
+	switch s {
+	case "", "ext4":
+		a.FSType = ""
+	case storage.XFS:
+		a.FSType = s
+	default:
+		return fmt.Errorf("the file system %q cannot be created; use ext4 or xfs", s)
+	}
+	return nil
+}
+
 // SetWitness takes the name or address of a third machine, or a bucket with its options as haext.cf has them.
 func (a *Answers) SetWitness(s string) error {
 	if config.IsBucket(s) {
@@ -382,6 +411,10 @@ func (a *Answers) Check() error {
 		return errors.New("the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql), or begin without one (--vip=none)")
 	case len(a.Nodes) == 1 && (a.arbitrated() || a.Gateway.IsValid()):
 		return errors.New("a single node uses no fence device, witness or gateway; name the second node too, or add them later with hb node add and hb witness")
+	case a.Disk == "" && (a.Sync || a.FSType != ""):
+		return errors.New("--sync and --fstype apply to a mirror; name its disk with --disk")
+	case a.Name != "" && len(a.resources()) == 0:
+		return errors.New("--name needs a group; give a service, a disk or a virtual IP")
 	case a.Disk != "" && len(a.Nodes) > 2:
 		return errors.New("a DRBD mirror has at most two nodes; remove --drbd or the third node")
 	case a.Witness != "" && len(a.Nodes) > 2:

@@ -178,3 +178,11 @@ func TestEncryptionOfHeartbeats(t *testing.T) {
 		}
 	}
 }
+
+func TestOwnLinesCloseTheGaps(t *testing.T) {
+	var a Answers
+	pairOf(t, a.AddService("notes"), a.SetDisk("/dev/sdb:/srv"), a.Set("same /etc/notes"), a.Set("monitor notes /bin/check"))
+	if got := a.Unknowns(); len(got) > 0 {
+		t.Errorf("got %q", got)
+	}
+}

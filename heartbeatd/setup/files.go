@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -89,7 +90,11 @@ func (a *Answers) sets(directive, word string) bool {
 // resources returns the resources of the first group.
 func (a *Answers) resources() (words []string) {
 	if a.Disk != "" {
-		words = append(words, "drbddisk::"+a.Slot.Resource(), "Filesystem::"+a.Slot.Device()+"::"+a.Mount+"::ext4")
+		mount := "Filesystem::" + a.Slot.Device() + "::" + a.Mount + "::" + cmp.Or(a.FSType, "ext4")
+		if a.Sync {
+			mount += "::sync"
+		}
+		words = append(words, "drbddisk::"+a.Slot.Resource(), mount)
 	}
 	for _, dir := range a.Binds {
 		words = append(words, "Filesystem::"+a.Mount+dir+"::"+dir+"::none::bind")
@@ -138,7 +143,7 @@ func serviceName(words []string) string {
 		name = path.Base(argument)
 	}
 	for _, word := range slices.Backward(words) {
-		if s := services.Find(word); s != nil && s.Name != "" {
+		if s := services.Find(word); s != nil && s.Name != "" && !s.NamesNoGroup {
 			name = s.Name
 		}
 	}
@@ -159,11 +164,15 @@ func (a *Answers) nameGroups(t *text, inUse []string) {
 	taken := slices.Concat([]string{"all", "local", "foreign", "failback", "none", "only"}, a.Names(), inUse)
 	for i, words := range groups {
 		name := serviceName(slices.DeleteFunc(slices.Clone(words), func(word string) bool { return !isService(word) }))
-		if name == "" {
+		chosen := i == 0 && a.Name != "" // The parser reports a conflict.
+		if chosen {
+			name = a.Name
+		} else if name == "" {
 			continue
 		}
 		key, others := words[0], slices.Concat(slices.Concat(groups[:i]...), slices.Concat(groups[i+1:]...))
-		if name == key || slices.Contains(taken, name) || slices.Contains(others, name) || slices.Contains(others, key) || a.sets("group", key) || a.sets("group", name) {
+		ambiguous := slices.Contains(taken, name) || slices.Contains(others, name) || slices.Contains(others, key) || a.sets("group", key) || a.sets("group", name)
+		if name == key || ambiguous && !chosen {
 			continue
 		}
 		taken = append(taken, name)

@@ -73,7 +73,7 @@ func (m *machine) CreateDirs(ctx context.Context, dirs []string) error {
 }
 
 func (m *machine) CopyData(ctx context.Context, job *storage.Job) error {
-	args := []string{job.Device(), storage.Scratch}
+	args := []string{job.Device(), job.FS(), storage.Scratch}
 	for _, dir := range job.Dirs() {
 		args = append(args, dir, job.CopyOf(dir))
 	}

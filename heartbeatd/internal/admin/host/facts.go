@@ -87,6 +87,7 @@ func (q Inquiry) calls() (c calls) {
 		return c
 	}
 	c.add("mirror", job.Resource(), job.Device())
+	c.add("need", "mkfs."+job.FS())
 	c.add("disk", job.Disk)
 	hasVolume := func(dir string) string {
 		return strconv.FormatBool(q.Original && slices.Contains(job.Former.MountPoints(), dir))
@@ -241,6 +242,8 @@ func parseFields(f *storage.Facts, q Inquiry, key string, w []string) {
 		f.Data.Files += int(number)
 	case "superblock":
 		parseSuperblock(&f.Disk, w[0])
+	case "xfs-superblock":
+		parseXFS(&f.Disk, w[0])
 	case "owner":
 		if o := (storage.Owner{Kind: w[0], Name: w[1], ID: w[2]}); (o.Kind == "user" || o.Kind == "group") && !slices.Contains(f.Data.Owners, o) {
 			f.Data.Owners = append(f.Data.Owners, o)
@@ -269,4 +272,16 @@ func parseSuperblock(d *storage.Disk, text string) {
 	d.Mounts = int(binary.LittleEndian.Uint16(b[52:]))
 	d.UUID = fmt.Sprintf("%x-%x-%x-%x-%x", b[104:108], b[108:110], b[110:112], b[112:114], b[114:120])
 	d.LastMounted, _, _ = strings.Cut(string(b[136:200]), "\x00")
+}
+
+// parseXFS reads the beginning of an XFS superblock.
+func parseXFS(d *storage.Disk, text string) {
+	b, _ := hex.DecodeString(text)
+	if len(b) < 248 || string(b[:4]) != "XFSB" {
+		return
+	}
+	word := func(at int) int64 { return int64(binary.BigEndian.Uint32(b[at:])) }
+	d.FileSystem = (min(word(8), 1<<14)<<32 | word(12)) * min(word(4), 1<<16)
+	d.UUID = fmt.Sprintf("%x-%x-%x-%x-%x", b[32:36], b[36:38], b[38:40], b[40:42], b[42:48])
+	d.LSN = binary.BigEndian.Uint64(b[240:])
 }

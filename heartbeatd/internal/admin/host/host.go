@@ -58,6 +58,8 @@ type Local interface {
 	IsRoot() bool
 	// Status returns the status for people. Without a View, it says why there is none.
 	Status(ctx context.Context) overview.Status
+	// Active asks the daemon whether this node runs a group. Any user can call it.
+	Active(ctx context.Context, group string) (overview.Activity, error)
 	// NewFileName returns the absolute path of a file that the operator has named, and that must not exist yet.
 	NewFileName(ctx context.Context, name string) (string, error)
 	// WriteForOperator creates a private file that belongs to the account that has called sudo.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,8 +15,10 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	drbdenv "example.org/classicha.git/drbdd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/clientapi"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/internal/pace"
 )
 
@@ -58,4 +61,17 @@ func (l *local) Lock(ctx context.Context, title string) (release func(), holder 
 	_ = f.Truncate(0)
 	_, _ = fmt.Fprintf(f, "%q, PID %d, started by %s at %s", title, os.Getpid(), cmp.Or(os.Getenv("SUDO_USER"), "root"), time.Now().Format(time.TimeOnly))
 	return release, "", nil
+}
+
+func (l *local) Active(_ context.Context, group string) (overview.Activity, error) {
+	c, err := clientapi.Dial(os.Getenv("HA_REGISTER"), "", time.Now().Add(2*time.Second))
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = c.Close() }()
+	answer, known, err := c.Param(overview.ActiveParam + group)
+	if err == nil && !known {
+		err = errors.New("the running daemon is older than 0.5.0")
+	}
+	return overview.Activity(answer), err
 }

@@ -41,7 +41,8 @@ type Survey interface {
 	VerifyCopy(ctx context.Context, job *storage.Job) error
 	// Foresee returns the failures that hb_check would report after a setup, as far as they can be known before anything
 	// is written. texts replace the files with their names.
-	Foresee(texts map[string]string) []storage.Refusal
+	// It also returns the warnings about data that would not fail over.
+	Foresee(texts map[string]string) (failures, warnings []storage.Refusal)
 	// AnswersPing reports whether a host answers one of three echo requests.
 	AnswersPing(to netip.Addr) bool
 	// ProbeTCP finds out whether a replication link works.
@@ -97,8 +98,7 @@ func (l *local) VerifyCopy(ctx context.Context, job *storage.Job) error {
 	return nil
 }
 
-func (l *local) Foresee(texts map[string]string) []storage.Refusal {
-	var list []storage.Refusal
+func (l *local) Foresee(texts map[string]string) (list, warnings []storage.Refusal) {
 	dir := l.dir
 	set := sysenv.Files(dir)
 	places := map[string]*config.File{config.HACfName: &set.HA, config.AuthkeysName: &set.Authkeys, config.HaresourcesName: &set.Haresources, config.ExtName: &set.Ext}
@@ -127,7 +127,12 @@ func (l *local) Foresee(texts map[string]string) []storage.Refusal {
 			list = append(list, storage.Refusal{Problem: secrets.Text(f.Text), Remedy: secrets.Text(f.Remedy)})
 		}
 	}
-	return list
+	for _, f := range data {
+		if f.Level == config.Warn {
+			warnings = append(warnings, storage.Refusal{Problem: secrets.Text(f.Text), Remedy: secrets.Text(f.Remedy)})
+		}
+	}
+	return list, warnings
 }
 
 // CheckWitness fails on a first run, because the witness can only be given the cluster's secret once that exists.

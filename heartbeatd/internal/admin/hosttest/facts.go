@@ -166,7 +166,7 @@ func (h *twin) Firewall(ctx context.Context) (storage.Firewall, error) {
 	return get(ctx, h, "Firewall", func() (storage.Firewall, error) { return h.FirewallRules, nil })
 }
 
-// PausableGroups can freeze each service, but no socket or timer.
+// PausableGroups can freeze each service, but not one that has a socket or a timer. It stands for any that cannot be frozen.
 func (h *twin) PausableGroups(_ context.Context, conf *config.Config) (groups []int) {
 	for i, g := range conf.Resources.Groups {
 		if !slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return services.IsTrigger(r.Raw) }) {
@@ -214,7 +214,7 @@ func (h *twin) VerifyCopy(ctx context.Context, job *storage.Job) error {
 	})
 }
 
-func (h *twin) Foresee(map[string]string) []storage.Refusal { return nil }
+func (h *twin) Foresee(map[string]string) (failures, warnings []storage.Refusal) { return nil, nil }
 
 func (h *twin) AnswersPing(netip.Addr) bool { return true }
 

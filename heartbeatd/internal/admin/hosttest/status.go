@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/heartbeatd/internal/status/stopnote"
 )
@@ -136,4 +137,9 @@ func (n *Node) VerbRuns(verb string) bool {
 func (n *Node) Runs(word string) bool {
 	u := n.Units[unitOf(config.ParseResource(word, n.Env()))]
 	return u == nil || u.Running
+}
+
+func (h *twin) Active(ctx context.Context, group string) (overview.Activity, error) {
+	v, err := h.View(ctx)
+	return overview.ActiveHere(v, group), err
 }

@@ -150,7 +150,7 @@ func (c *Cluster) format(ctx context.Context, h host.Host, s *storage.State) err
 		func() error { return h.Unmount(ctx, storage.Scratch) },
 		func() error { return h.Promote(ctx, c.mirror(), host.Unfenced) },
 		func() error {
-			return h.Format(ctx, host.FileSystem{Device: c.Job.Device(), UUID: s.Progress.UUID, Inodes: s.Inodes()})
+			return h.Format(ctx, host.FileSystem{Device: c.Job.Device(), Type: c.Job.FSType, UUID: s.Progress.UUID, Inodes: s.Inodes()})
 		})
 }
 

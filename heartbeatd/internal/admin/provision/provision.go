@@ -82,6 +82,9 @@ func (c *Cluster) Observe(ctx context.Context) ([]storage.Facts, error) {
 		if !c.Job.InPlace() {
 			first.Data.Demand, err = c.Session.Here.Demand(ctx, c.Job.Dirs())
 		}
+		if c.Job.FS() == storage.XFS {
+			first.Data.Demand.Uncopyable = nil
+		}
 	}
 	return s.Facts, err
 }
@@ -94,6 +97,9 @@ func (c *Cluster) Examine(ctx context.Context) (*storage.State, error) {
 		first, err := c.on(0).Services(ctx, q.Targets)
 		if err != nil {
 			return nil, err
+		}
+		for i, service := range c.Job.Services {
+			first[i].Needs = append(first[i].Needs, c.Session.Here.Layout(service.Word).Needs...)
 		}
 		q.Needs = c.Job.Needs(first)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
 // This file stops the services, moves their data, and goes back.
@@ -66,6 +67,9 @@ func (c *Cluster) Resume(ctx context.Context) (bool, error) {
 func (c *Cluster) startService(ctx context.Context, i int, service storage.ServiceFacts, units []string) error {
 	if service.Kind == "script" {
 		return c.on(0).RunResource(ctx, c.Targets()[i], "start")
+	}
+	if services.IsTrigger(c.Job.Services[i].Word) { // It starts its job when that is due.
+		units = slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return !services.IsTrigger(unit) })
 	}
 	return c.on(0).Systemctl(ctx, host.StartAndWatch, units...)
 }

@@ -28,6 +28,9 @@ func (s *State) Inodes() int64 {
 // neededBytes returns the space for the data and for additional inodes.
 func (s *State) neededBytes() int64 {
 	d := &s.Facts[0].Data
+	if s.Job.FS() == XFS {
+		return max(d.Bytes, d.Demand.Bytes) + d.Demand.Inodes*xfsInode + xfsLog
+	}
 	return max(d.Bytes, d.Demand.Bytes) + s.Inodes()*inodeSize
 }
 

@@ -97,7 +97,9 @@ func findMounts(job *Job, v *drbd.Volume, resources []config.Resource) {
 		switch _, onVolume := mirror.VolumeAt(mount.Device); {
 		case !path.IsAbs(mount.Dir):
 		case onVolume && job.Mount == "":
-			job.Mount = path.Clean(mount.Dir)
+			if job.Mount = path.Clean(mount.Dir); mount.Type == XFS {
+				job.FSType = XFS
+			}
 		case job.Mount != "" && strings.HasPrefix(path.Clean(mount.Device)+"/", job.Mount+"/"):
 			job.Binds = append(job.Binds, path.Clean(mount.Dir))
 		}

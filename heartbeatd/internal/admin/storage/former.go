@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -165,6 +166,14 @@ func (f *Former) WithFstab(text string, active bool) string {
 		}
 	}
 	return strings.Join(lines, "\n")
+}
+
+var syncOption = regexp.MustCompile(`[\s,"]sync([\s,"]|$)`)
+
+// Syncs reports whether a volume has the mount option sync, which its mirror then keeps.
+func (f *Former) Syncs() bool {
+	return slices.ContainsFunc(f.Fstab, syncOption.MatchString) ||
+		len(f.Mounts) > 0 && slices.ContainsFunc(f.Files, func(file UnitFile) bool { return syncOption.MatchString(file.Text) })
 }
 
 // Units returns those that hb remove has written.

@@ -77,7 +77,7 @@ func (p *preflight) keptDisk() {
 	})
 	switch {
 	case former.UUID == "":
-		p.refuse(0, disk+" is in use, and only an ext4 file system can stay in place", otherDisk)
+		p.refuse(0, disk+" is in use, and only an ext4 or XFS file system can stay in place", otherDisk)
 	case f.Disk.UUID != former.UUID:
 		p.refuse(0, disk+" no longer has the file system with which this command began", `device names can change at a reboot; give up with "hb remove", and use a stable name`)
 	case len(others) > 0 || len(f.Mirror.MountedOn) > 0:
@@ -97,7 +97,7 @@ func (p *preflight) keptDisk() {
 // isSyncTarget reports whether a disk has only what the first node has sent to it. The preflight accepts no disk that
 // has a file system beside DRBD metadata, so such a disk has got both after this setup erased it.
 func (s *State) isSyncTarget(d *Disk) bool {
-	return s.Progress.Stage >= Claimed && d.hasMetadata() && s.isCopy(d) && d.Mounts <= s.Facts[0].Disk.Mounts
+	return s.Progress.Stage >= Claimed && d.hasMetadata() && s.isCopy(d) && d.Mounts <= s.Facts[0].Disk.Mounts && d.LSN <= s.Facts[0].Disk.LSN
 }
 
 // isCopy reports whether a disk has some version of the file system that stays in place. Nothing on the disk proves that

@@ -52,6 +52,8 @@ type Job struct {
 	Disk     string // "" without a mirror
 	Mount    string
 	Binds    []string `json:",omitempty"` // With several data directories, each DIR is a bind mount of Mount/DIR.
+	FSType   string   `json:",omitempty"` // It is empty for ext4.
+	Sync     bool     `json:",omitempty"` // The mirror is mounted with the option sync.
 	Adds     bool     `json:",omitempty"` // The job adds a group to a running cluster.
 	TLS      bool     // the mirror is encrypted
 
@@ -59,7 +61,9 @@ type Job struct {
 	Volume   int      `json:",omitempty"` // This is the number of an existing volume in its resource.
 	Provided []string `json:"-"`          // A node may lack these paths, because the cluster copies or mounts them. They follow from the files.
 
-	HeartbeatPorts []Port `json:"-"` // These follow from the files too.
+	// These follow from the files too.
+	HeartbeatPorts []Port   `json:"-"`
+	Same           []string `json:"-"`
 
 	Gateway  netip.Addr
 	Agents   []string // fence agents
@@ -119,7 +123,7 @@ func (j *Job) MountPoints() []string {
 
 // SameStorage reports whether the progress of one job also counts for the other.
 func (j *Job) SameStorage(o *Job) bool {
-	return j.Disk == o.Disk && j.Mount == o.Mount && slices.Equal(j.Binds, o.Binds) && slices.EqualFunc(j.Nodes, o.Nodes, func(a, b Node) bool { return a.Name == b.Name })
+	return j.Disk == o.Disk && j.Mount == o.Mount && j.FSType == o.FSType && slices.Equal(j.Binds, o.Binds) && slices.EqualFunc(j.Nodes, o.Nodes, func(a, b Node) bool { return a.Name == b.Name })
 }
 
 // Hints returns what the operator may still have to configure in the services themselves.
@@ -189,6 +193,7 @@ type Facts struct {
 	IDs      map[Owner]string // the numeric IDs here of the first node's Data.Owners
 
 	Foreseen   []Refusal // what hb_check would fail on after the setup
+	Warnings   []Refusal // what it would warn about
 	Unwritable []Unwritable
 
 	Unreachable []string // why the first node cannot use this node's replication address, or the gateway
@@ -231,10 +236,11 @@ type Disk struct {
 	Signatures []string // as wipefs names them
 	Dirty      bool     // its first or last MiB is not all zeroes
 
-	// From the ext4 superblock, if there is one.
+	// From the superblock of ext4 or XFS, if there is one.
 	UUID, LastMounted string
 	Mounts            int
-	FileSystem        int64 // This is its size.
+	LSN               uint64 // XFS counts no mounts, but each raises this position in its log.
+	FileSystem        int64  // This is its size.
 }
 
 // Data describes all data directories together.

@@ -49,9 +49,9 @@ func ManualSteps(job *Job, systemd bool, diskSize int64) (list []Command) {
 			sources = "--parents " + strings.Join(job.Binds, " ")
 		}
 		// The line may be pasted later, elsewhere or twice. Only a new mirror has no valid data on either node.
-		add(false, `if [ "$(drbdadm dstate %[1]s)" = `+blank+` ]; then drbdadm primary --force %[1]s && mkfs.ext4 %[2]s && `+
+		add(false, `if [ "$(drbdadm dstate %[1]s)" = `+blank+` ]; then drbdadm primary --force %[1]s && mkfs.%[5]s %[2]s && `+
 			`mkdir -p %[4]s && mount %[2]s %[4]s && cp -a %[3]s %[4]s/ && umount %[4]s; `+
-			`else echo "STOP: %[1]s holds data or is not connected"; false; fi`, job.Resource(), job.Device(), sources, Scratch)
+			`else echo "STOP: %[1]s holds data or is not connected"; false; fi`, job.Resource(), job.Device(), sources, Scratch, job.FS())
 		if len(job.Nodes) == 1 {
 			add(false, "drbdadm secondary %s", job.Resource())
 		} else {

@@ -154,6 +154,7 @@ func (p *preflight) heartbeat(n int) {
 var remedies = map[string]string{
 	"heartbeat.service": "install the package heartbeatd",
 	"drbdd.service":     "install the package drbdd",
+	"mkfs.xfs":          "install the package xfsprogs",
 	"mkfs.ext4":         "install the package e2fsprogs",
 }
 
@@ -241,7 +242,7 @@ func (p *preflight) storage(n int) {
 	}
 	elsewhere := slices.DeleteFunc(slices.Clone(f.Mirror.MountedOn), func(dir string) bool { return dir == Scratch })
 	switch unusable := p.DiskRefusals(n); {
-	case len(elsewhere) > 0 || f.Disk.hasMetadata() && len(p.foreign(&f.Disk)) > 0:
+	case len(elsewhere) > 0 || f.Disk.hasMetadata() && len(p.foreign(&f.Disk)) > 0 && !p.hasOwnXFS(&f.Disk):
 		p.refuse(n, disk+" belongs to a DRBD mirror that has been in use, and hb_init never erases such a disk",
 			"to keep its data, start that mirror with its own configuration (on a replaced node: hb node add). To discard its data, see STARTING OVER in hb_init(8)")
 	case n < len(p.Progress.Disks) && p.Progress.Disks[n] != f.Disk.ID && (f.Disk.Dirty || len(f.Disk.Signatures) > 0):
@@ -251,6 +252,8 @@ func (p *preflight) storage(n int) {
 		p.refuse(n, "the DRBD resource "+p.Job.Resource()+" is up, and this setup did not create it", "if it is no longer needed, run: drbdadm down "+p.Job.Resource())
 	case len(unusable) > 0:
 		p.list = append(p.list, unusable...)
+	case f.Disk.Size < smallestXFS && p.Job.FS() == XFS:
+		p.refuse(n, fmt.Sprintf("%s has only %s", disk, wording.Size(f.Disk.Size)), "XFS needs "+wording.Size(smallestXFS)+"; choose a larger disk, or ext4")
 	case f.Disk.Size < smallestDisk:
 		p.refuse(n, fmt.Sprintf("%s has only %s", disk, wording.Size(f.Disk.Size)), "choose a disk of at least "+wording.Size(smallestDisk))
 	case p.neededBytes() > capacity(f.Disk.Size) && p.needsCopy():
@@ -274,7 +277,9 @@ func (p *preflight) mountPoints(n int) {
 func (s *State) foreign(d *Disk) []string {
 	ours := d.UUID != "" && d.UUID == s.Progress.UUID
 	untouched := ours && d.Mounts <= 1 && (d.LastMounted == "" || d.LastMounted == Scratch) // The copy mounts it once.
-	return slices.DeleteFunc(slices.Clone(d.Signatures), func(sig string) bool { return sig == "drbd" || sig == "ext4" && (untouched || s.isSyncTarget(d)) })
+	return slices.DeleteFunc(slices.Clone(d.Signatures), func(sig string) bool {
+		return sig == "drbd" || sig == "ext4" && untouched || sig == d.FS() && s.isSyncTarget(d)
+	})
 }
 
 // wrongWay is how much more data the peer may have before hb_init suspects that it runs on the wrong node.
@@ -365,7 +370,7 @@ func (s *State) Losses() (list []string) {
 		return nil
 	}
 	for n := range s.Facts {
-		if held := s.DiskContents(n); held != "" {
+		if held := s.DiskContents(n); held != "" && (s.needsCopy() || !s.hasOwnXFS(&s.Facts[n].Disk)) {
 			list = append(list, held)
 		}
 	}
@@ -386,6 +391,8 @@ func (s *State) DiskContents(n int) string {
 	switch {
 	case len(held) > 0 && s.isCopy(d):
 		return where + " holds another copy of the file system, with any changes that were made there since hb remove"
+	case len(held) > 0 && s.hasOwnXFS(d):
+		return where + " holds the XFS of the interrupted run, with any changes that were made there since"
 	case len(held) > 0:
 		return where + " holds " + describe(held)
 	case d.Dirty && s.Progress.Stage < Claimed:
@@ -412,10 +419,13 @@ func describe(signatures []string) string {
 
 // Notes are what the operator should know before agreeing, but no reason to refuse.
 func (s *State) Notes() (list []string) {
-	if !s.needsCopy() {
-		return nil
+	if len(s.Job.Same) > 0 && len(s.Facts) > 1 && s.Progress.Stage < Released {
+		list = []string{fmt.Sprintf("These paths are copied to the peer, and compared from then on: %s.", strings.Join(s.Job.Same, ", "))}
 	}
-	list = s.durabilityNotes()
+	if !s.needsCopy() {
+		return list
+	}
+	list = append(list, s.durabilityNotes()...)
 	for _, link := range s.Facts[0].Data.Outside {
 		list = append(list, fmt.Sprintf("%s is a symbolic link to a directory outside %s. The data there is NOT mirrored.", link, s.Job.DirList()))
 	}

@@ -218,7 +218,7 @@ func (s *steps) moveData() {
 	}
 	s.mirror()
 	if s.needsCopy() {
-		s.add(Format, here, "Create an ext4 file system on the mirror.")
+		s.add(Format, here, "Create an %s file system on the mirror.", s.Job.FS())
 	}
 	s.stopServices(Pause)
 	if s.needsCopy() {

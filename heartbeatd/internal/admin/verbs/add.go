@@ -33,13 +33,14 @@ If no service listens on the virtual IP, the verb finishes its work and says wha
 
 A failover after a crash keeps only what the service has synced to disk. SQLite's defaults can lose the last commit;
 it needs PRAGMA synchronous=EXTRA, or journal_mode=WAL with synchronous=FULL.
+Choose --sync if the service stores files without fsync, as web applications do with uploads. It slows all other writes to that mirror.
 
 The data and the service's configuration come from the only node on which the service runs, or else from the node on which you run the verb.
 If the peer then has more data, you must choose with --from. The chosen node becomes the preferred node.
 
 After "hb remove", name the same disk again. Its file system stays, and the directories and the virtual IP default to the earlier ones.
 A full sync replaces the old copy on the peer's disk. That needs --overwrite, because the verb cannot know whether that copy was changed.
-Data on a volume from /etc/fstab is copied, unless DISK is that volume and has room for DRBD's metadata behind its ext4 file system.
+Data on a volume from /etc/fstab is copied, unless DISK is that volume and has room for DRBD's metadata behind its ext4 or XFS file system.
 
 "hb add vm NAME" makes a group of a libvirt guest:
 
@@ -55,12 +56,14 @@ Repeat the command, or go back to the original data with "hb remove SERVICE".`,
 	Options: getopt.Table{
 		{Name: "disk", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"},
 		{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE"},
+		nameOption, fstypeOption, syncOption,
 		{Name: "from", Value: "NODE", Help: "the node that has the data"},
 		{Name: "replication", Value: "NODE=IP", Help: "a node's address for the mirror\n(default: that of the first mirror)"},
 		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
 		{Name: "resume", Help: "only finish an addition that was interrupted"},
 	},
-	Run: func(ctx context.Context, c *call) error { return c.add(ctx) },
+	Synonyms: map[string]string{"--f": "--from"},
+	Run:      func(ctx context.Context, c *call) error { return c.add(ctx) },
 }
 
 // additionRecord is the name under which an addition is stored.
@@ -71,6 +74,7 @@ type addition struct {
 	Job      *storage.Job
 	Progress storage.Progress
 	VIP      string
+	Name     string `json:",omitempty"`
 	Secret   string
 
 	Autostart bool `json:",omitempty"` // libvirt started the guest at boot.
@@ -178,7 +182,7 @@ func (c *call) addHere(ctx context.Context, old *addition) error {
 		return err
 	}
 	request := groupRequest{Nodes: c.Reached(), Services: c.Args, Disk: c.value("disk"), VIP: c.value("vip"), Replication: c.options["replication"],
-		Layout: c.Here.Layout}
+		Layout: c.Here.Layout, Name: c.value("name"), FSType: c.value("fstype"), Sync: c.has("sync")}
 	g, err := request.existing(conf, mirrors)
 	if err != nil {
 		return err
@@ -237,13 +241,16 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 			return nil, err
 		}
 	}
-	record := &addition{Job: job, Progress: old.Progress, VIP: answers.Address, Secret: answers.Secret, Autostart: old.Autostart}
+	record := &addition{Job: job, Progress: old.Progress, VIP: answers.Address, Name: answers.Name, Secret: answers.Secret, Autostart: old.Autostart}
 	a := &adding{call: c, record: record, nodes: c.setupCluster(job), state: &storage.State{Job: job, Progress: old.Progress},
 		texts: append(answers.Addition(conf), guestMonitor(record.service(), conf)...)}
 	if guestName(record.service()) != "" || slices.ContainsFunc(job.Services, func(s storage.Service) bool { return c.Here.Layout(s.Word).NeedsRelease2() }) {
 		if err := c.requireNewSettings(ctx); err != nil {
 			return nil, err
 		}
+	}
+	if err := c.dropUnknownChecks(ctx, job, a.texts); err != nil {
+		return nil, err
 	}
 	if a.guest, err = c.adoptGuest(ctx, record, old.Job != nil, conf); err != nil {
 		return nil, err
@@ -268,7 +275,7 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 	if err := doubtSource(s); err != nil && !a.has("from") && s.Progress.UUID == "" {
 		return err
 	}
-	s.Facts[0].Foreseen = a.newFailures(next)
+	s.Facts[0].Foreseen, s.Facts[0].Warnings = a.newFindings(next)
 	if err := storage.Refuse(append(a.guest.examine(ctx, s), s.Refusals()...)); err != nil {
 		return err
 	}
@@ -294,6 +301,7 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 	for _, note := range slices.Concat(s.Notes(), syncfsNote(s.Job), s.Job.Hints()) {
 		a.Printf("Note: %s", note)
 	}
+	a.showWarnings(s)
 	losses := s.Losses()
 	for _, loss := range losses {
 		a.Printf("DATA LOSS: %s, which would be erased.", loss)
@@ -305,12 +313,18 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 		strings.Join(losses, ", and "), quoted(disk), strings.TrimPrefix(a.Command, "hb add"))
 }
 
-// newFailures returns what hb_check would fail on with the new files, and does not fail on now.
-func (c *call) newFailures(next files.Set) []storage.Refusal {
-	found := c.Here.Foresee(next)
-	if len(found) == 0 {
-		return nil
+// newFindings returns what hb_check would find with the new files, and does not find now.
+func (c *call) newFindings(next files.Set) (failures, warnings []storage.Refusal) {
+	if failures, warnings = c.Here.Foresee(next); len(failures)+len(warnings) == 0 {
+		return nil, nil
 	}
-	known := c.Here.Foresee(nil)
-	return slices.DeleteFunc(found, func(r storage.Refusal) bool { return slices.Contains(known, r) })
+	known := slices.Concat(c.Here.Foresee(nil))
+	isKnown := func(r storage.Refusal) bool { return slices.Contains(known, r) }
+	return slices.DeleteFunc(failures, isKnown), slices.DeleteFunc(warnings, isKnown)
+}
+
+func (c *call) showWarnings(s *storage.State) {
+	for _, w := range s.Facts[0].Warnings {
+		c.Printf("Warning: %s\n    -> %s", w.Problem, w.Remedy)
+	}
 }

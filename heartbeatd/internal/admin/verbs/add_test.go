@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -107,5 +108,21 @@ func TestAnEmptyDatabaseDoesNotHideTheRealOne(t *testing.T) {
 				t.Errorf("%+v: %v", peer.Data, err)
 			}
 		}
+	}
+}
+
+func TestNameAndFileSystemSurviveARepetition(t *testing.T) {
+	conf, mirrors := parseGroupFiles(t, filesWithOneGroup())
+	request := groupRequest{Nodes: []string{"a", "b"}, Services: []string{"mariadb"}, Disk: "/dev/sdc", Name: "wiki", FSType: "xfs", Sync: true}
+	first, err := request.answers(mirrors, &addition{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	again, err := groupRequest{Nodes: request.Nodes, Services: request.Services}.answers(mirrors, &addition{Job: first.Job(), Name: first.Name})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(again.Addition(conf)); !strings.Contains(got, "/var/lib/mysql::xfs::sync ") || !strings.Contains(got, "group wiki drbddisk::r2") {
+		t.Error(got)
 	}
 }

@@ -21,11 +21,13 @@ import (
 
 // groupRequest is the command line of hb add.
 type groupRequest struct {
-	Nodes       []string // The first has the data.
-	Services    []string
-	Disk, VIP   string
-	Replication []string
-	Layout      func(word string) services.Layout
+	Nodes        []string // The first has the data.
+	Services     []string
+	Disk, VIP    string
+	Name, FSType string
+	Sync         bool
+	Replication  []string
+	Layout       func(word string) services.Layout
 }
 
 // existing returns the group that already has all that is requested. It fails if a group has only a part of it.
@@ -82,7 +84,7 @@ func (r groupRequest) answers(mirrors *drbd.Config, old *addition) (*setup.Answe
 	case len(job.Services) != len(a.Services):
 		return nil, usageError("each SERVICE must be a unit or a resource script that runs a program; give a virtual IP with --vip, and a disk with --disk")
 	case old.Job != nil && !old.Job.SameStorage(job):
-		return nil, fmt.Errorf("the nodes, the disk or the directories differ from those of the first attempt. %w", old.unfinished())
+		return nil, fmt.Errorf("the nodes, the disk, its file system or the directories differ from those of the first attempt. %w", old.unfinished())
 	case a.Disk != "" && !a.Nodes[0].Replication.IsValid():
 		return nil, usageError("the cluster has no mirror yet; give each node's address on the replication link, as in --replication=%s=198.51.100.11", r.Nodes[0])
 	}
@@ -96,6 +98,7 @@ func (r groupRequest) continuing(old *addition) groupRequest {
 		words = append(words, s.Word)
 	}
 	r.Services, r.VIP = append(words, r.Services...), cmp.Or(r.VIP, old.VIP)
+	r.Name, r.FSType, r.Sync = cmp.Or(r.Name, old.Name), cmp.Or(r.FSType, old.Job.FSType), r.Sync || old.Job.Sync
 	if old.Job.Disk == "" {
 		return r
 	}
@@ -123,7 +126,8 @@ func (r groupRequest) fill(a *setup.Answers) (err error) {
 			err = cmp.Or(err, a.SetReplication(pair))
 		}
 	}
-	return cmp.Or(err, a.Check())
+	a.Sync = r.Sync
+	return cmp.Or(err, a.SetName(r.Name), a.SetFSType(r.FSType), a.Check())
 }
 
 // firstMirrorAddresses returns NODE=ADDRESS for the nodes of the first mirror.

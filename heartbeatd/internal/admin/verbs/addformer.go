@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -38,9 +39,13 @@ func (c *call) findFormer(ctx context.Context, r *groupRequest) (*storage.Former
 			c.Printf("Warning: %s loses the address %s.", c.Local, address.Addr())
 		}
 	}
+	r.Sync = r.Sync || f.Syncs()
 	if f.InPlace {
 		own, err := c.Here.Disk(ctx, disk)
-		f.UUID = own.UUID
+		if kept := own.FS(); err == nil && cmp.Or(r.FSType, kept) != kept && own.UUID != "" {
+			return nil, usageError("%s has %s, which stays in place; omit --fstype, or name an empty disk", disk, kept)
+		}
+		f.UUID, r.FSType = own.UUID, own.FS()
 		return f, err
 	}
 	return f, nil

@@ -21,6 +21,13 @@ import (
 // initVerb leads to Program.Init, because hb_init has its own options and exit codes.
 var initVerb = verb{Name: "init", Summary: "create a cluster of one or more servers", Command: "hb_init", Synonyms: map[string]string{"--disk": "--drbd"}}
 
+// hb add has these options too.
+var (
+	nameOption   = getopt.Row{Name: "name", Value: "GROUP", Help: "the group's name (default: after its service)"}
+	fstypeOption = getopt.Row{Name: "fstype", Value: "ext4|xfs", Help: "the mirror's file system (default: ext4)"}
+	syncOption   = getopt.Row{Name: "sync", Help: "mount it with sync, so that uploads are safe"}
+)
+
 // answerOptions describe the cluster. They are taken in this order, because each may refer to those before it.
 var answerOptions = []struct {
 	getopt.Row
@@ -30,6 +37,9 @@ var answerOptions = []struct {
 	{getopt.Row{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE, or none"}, (*setup.Answers).SetAddress},
 	{getopt.Row{Name: "service", Value: "NAME", Help: "a systemd unit or resource script; repeat in start order"}, (*setup.Answers).AddService},
 	{getopt.Row{Name: "drbd", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"}, (*setup.Answers).SetDisk},
+	{nameOption, (*setup.Answers).SetName},
+	{fstypeOption, (*setup.Answers).SetFSType},
+	{syncOption, func(a *setup.Answers, _ string) error { a.Sync = true; return nil }},
 	{getopt.Row{Name: "replication", Value: "NAME=ADDRESS", Help: "a node's address on the replication link"}, (*setup.Answers).SetReplication},
 	{getopt.Row{Name: "encrypt", Value: "yes|no", Help: "encrypt heartbeats and replication (default: yes)"}, (*setup.Answers).SetEncrypt},
 	{getopt.Row{Name: "gateway", Value: "ADDRESS", Help: "the router that the active node must reach, or none"}, (*setup.Answers).SetGateway},
@@ -178,7 +188,7 @@ func releasedAbbreviations(args []string) []string {
 	args = slices.Clone(args)
 	for n, arg := range args {
 		short, _, _ := strings.Cut(arg, "=")
-		if long := map[string]string{"--g": "--group", "--dr": "--drbd"}[short]; long != "" {
+		if long := map[string]string{"--g": "--group", "--dr": "--drbd", "--n": "--node", "--f": "--fence"}[short]; long != "" {
 			args[n] = long + arg[len(short):]
 		}
 	}

@@ -138,7 +138,7 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 			return err
 		}
 	}
-	if err := i.dropUnknownSettings(ctx, list); err != nil {
+	if err := i.dropUnknownSettings(ctx, s.Job, list); err != nil {
 		return err
 	}
 	set := list.set()
@@ -149,6 +149,9 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 	}
 	if conf, err := set.Config(i.Env()); err == nil { // Foresee reports the errors.
 		s.Job.Provided, s.Job.HeartbeatPorts = storage.Provided(conf), storage.HeartbeatPorts(conf.HA)
+		for _, w := range conf.Ext.Same {
+			s.Job.Same = append(s.Job.Same, w.Text)
+		}
 	}
 	if s.Facts, err = c.Observe(ctx); err != nil {
 		return err
@@ -156,7 +159,7 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 	if s.Progress.Stage >= storage.Released {
 		return storage.Refuse(s.Refusals())
 	}
-	s.Facts[0].Foreseen = i.Here.Foresee(list.set())
+	s.Facts[0].Foreseen, s.Facts[0].Warnings = i.Here.Foresee(list.set())
 	refusals := s.Refusals()
 	i.peerFiles = map[string]files.Set{}
 	for _, node := range i.Nodes[1:] {
@@ -170,10 +173,13 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 }
 
 // dropUnknownSettings removes the lines of design.Recent that a peer would refuse from the new files.
-func (i *initializing) dropUnknownSettings(ctx context.Context, list initFiles) error {
+func (i *initializing) dropUnknownSettings(ctx context.Context, job *storage.Job, list initFiles) error {
 	ext := slices.IndexFunc(list, func(f setup.File) bool { return f.Name == config.ExtName })
 	if ext < 0 {
 		return nil
+	}
+	if err := i.dropUnknownChecks(ctx, job, list); err != nil {
+		return err
 	}
 	for _, node := range i.Nodes[1:] {
 		software, err := i.On(node).Software(ctx)
@@ -198,6 +204,7 @@ func (i *initializing) showSteps(s *storage.State, steps []storage.Step) {
 	for _, note := range slices.Concat(s.Notes(), syncfsNote(s.Job), s.Job.Hints()) {
 		i.Printf("Note: %s", note)
 	}
+	i.showWarnings(s)
 	for _, loss := range s.Losses() {
 		i.Printf("DATA LOSS: %s, which would be erased.", loss)
 	}

@@ -34,7 +34,8 @@ func TestInitForeseesDataOutsideTheMirror(t *testing.T) {
 	mount, outside := t.TempDir(), t.TempDir()
 	i, a, _ := initHere(t, "--drbd=/dev/sdb:"+mount, "--service=OCF::pgsql::db::pgdata="+mount)
 	foreseen := func() (list []storage.Refusal) {
-		for _, r := range i.Here.Foresee(initFiles(a.Files()).set()) {
+		failures, _ := i.Here.Foresee(initFiles(a.Files()).set())
+		for _, r := range failures {
 			if !regexp.MustCompile("there is no (program|user|resource script)").MatchString(r.Problem) { // heartbeatd need not be installed.
 				list = append(list, r)
 			}

@@ -173,7 +173,7 @@ func quoted(word string) string {
 }
 
 func (p Program) run(ctx context.Context, v verb, args []string) error {
-	c, o, err := p.parse(v, args)
+	c, o, err := p.parse(v, v.translate(args))
 	if err != nil {
 		return err
 	}

@@ -3,16 +3,25 @@ package verbs
 import (
 	"cmp"
 	"context"
+	"path"
+	"slices"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
 // pausable returns design.Cluster.Pausable for a running cluster. An older release needs too long for a pause.
 func (c *call) pausable(ctx context.Context, conf *config.Config) (bool, error) {
-	if old, err := c.olderNode(ctx, "0.4.0"); old != "" || err != nil {
+	release := "0.4.0"
+	for _, g := range conf.Resources.Groups { // A target may have triggers.
+		if slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return services.IsTrigger(r.Raw) || path.Ext(r.Script) == ".target" }) {
+			release = "0.5.0"
+		}
+	}
+	if old, err := c.olderNode(ctx, release); old != "" || err != nil {
 		return false, err
 	}
 	return c.pausableOn(ctx, conf, c.Nodes)

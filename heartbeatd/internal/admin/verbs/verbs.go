@@ -21,7 +21,7 @@ type verb struct {
 	Options  getopt.Table
 	Access   access
 	Run      func(context.Context, *call) error
-	Synonyms map[string]string // These are further names of the options of Command.
+	Synonyms map[string]string // These are further names of its options.
 	Command  string            // If it is set, the verb is another name of this command.
 
 	// SkipsFenced is for a verb that edits files, and whose work a node can catch up on. After any other one, a node that
@@ -49,6 +49,7 @@ const (
 func verbs() []verb {
 	return []verb{
 		statusVerb,
+		activeVerb,
 
 		initVerb,
 		applyVerb,

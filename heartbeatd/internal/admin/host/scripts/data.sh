@@ -20,7 +20,7 @@ zero() {
 # format DEVICE TYPE UUID INODES: the last two may be empty.
 format() {
 	case $2 in
-	xfs) mkfs.xfs -q -K "$1" ;;
+	xfs) mkfs.xfs ${3:+-f -m "uuid=$3"} -q -K "$1" ;;
 	*) "mkfs.$2" ${3:+-U "$3"} ${4:+-N "$4"} -q -F -b 4096 -I 256 -e remount-ro -E nodiscard "$1" ;;
 	esac
 }
@@ -43,13 +43,13 @@ create() {
 	done
 }
 
-# copy DEVICE MOUNT-POINT [FROM TO]...: it closes the top directory, so that a copy below it is no easier to reach than
+# copy DEVICE TYPE MOUNT-POINT [FROM TO]...: it closes the top directory, so that a copy below it is no easier to reach than
 # through its bind mount. A single data directory replaces that mode with its own. cp ignores a failure to copy an
 # extended attribute; the comparison finds those that matter. The new mount makes that comparison read the disk.
 copy() {
-	device=$1 top=$2
-	shift 2
-	mount_on "$device" "$top" ext4
+	device=$1 type=$2 top=$3
+	shift 3
+	mount_on "$device" "$top" "$type"
 	chmod 700 "$top"
 	adopt=yes
 	[ -d "$top/lost+found" ] && [ ! -e "${1:-}/lost+found" ] || adopt= # The original's own is copied and compared.
@@ -66,7 +66,7 @@ copy() {
 	sync -f "$top"
 	umount "$top"
 	blockdev --flushbufs "$device"
-	mount -t ext4 -o ro "$device" "$top"
+	mount -t "$type" -o ro "$device" "$top"
 }
 
 # retire DISK DIRECTORY...: mode 000 stops a service that does not run as root, however it is started. The note records

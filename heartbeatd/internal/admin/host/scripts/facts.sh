@@ -115,11 +115,14 @@ unit() {
 	fact kind "$i" unit
 	name=$(systemctl show -p Id --value -- "$name")
 	[ "$(systemctl is-enabled -- "$name" 2>/dev/null)" != static ] || fact static "$i"
-	systemctl show -p "$properties" -- "$name" | facts "property $i"
+	jobs=
+	case $name in *.timer | *.socket | *.path) jobs=$(systemctl show -p Triggers --value -- "$name" | tr ' ' '\n' | sed -n '/\.service$/p') ;; esac
+	systemctl show -p "$properties" -- "$(echo "${jobs:-$name}" | head -n 1)" | facts "property $i"
 	grep -so '^Wants=standalone-.*' "/etc/systemd/system/$name.d/standalone.conf" | cut -d= -f2 | facts "standalone $i"
 	{
 		printf '%s\n' "$name"
 		systemctl show -p ConsistsOf -p TriggeredBy --value -- "$name" | tr ' ' '\n'
+		echo "$jobs"
 		for pattern; do
 			systemctl list-units --all --plain --no-legend -- "$pattern" | awk '$2 == "loaded" { print $1 }'
 			find /etc/systemd/system -path '*.wants/*' -name "$pattern" -printf '%f\n'
@@ -169,7 +172,7 @@ drbdd_features() {
 mirror() {
 	need_unit drbdd.service
 	drbdd_features
-	need mkfs.ext4 wipefs blkdiscard blockdev fallocate findmnt cmp
+	need wipefs blkdiscard blockdev fallocate findmnt cmp
 	{
 		drbdadm sh-resources | tr ' ' '\n'
 		drbdsetup events2 --now | sed -n 's/^exists resource name:\([^ ]*\).*/\1/p'
@@ -216,6 +219,7 @@ $signatures"
 	echo "$signatures" | awk 'NF && !seen[$1]++ { print $1 }' | facts signature
 	for at in 0 $((size > 1048576 ? size - 1048576 : 0)); do cmp -s -n 1048576 -i "$at:0" "$1" /dev/zero || fact disk-dirty; done
 	fact superblock "$(od -An -v -tx1 -j1024 -N344 "$1" | tr -d ' \n')"
+	fact xfs-superblock "$(od -An -v -tx1 -N248 "$1" | tr -d ' \n')"
 }
 
 fingerprint() { fact fingerprint "$(find "$1" -xdev -mindepth 1 ! -name "$note" -printf '%p %s %T@\n' | sort | cksum)"; }
@@ -259,7 +263,7 @@ original() {
 	[ "$content" = own ] || return 0
 	fingerprint "$dir"
 	find "$dir" -xdev -type l -xtype d | while read -r link; do
-		for inside; do
+		for inside in "$@" /usr/share /usr/lib /etc; do
 			case $(readlink -f "$link")/ in "$inside"/*) continue 2 ;; esac
 		done
 		fact outside "$link"

@@ -1,0 +1,41 @@
+package overview
+
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+)
+
+// ActiveParam, followed by a group, is the parameter of the client API whose value is an Activity.
+const ActiveParam = "hbd_active:"
+
+// Activity says whether a job of a group may begin on a node.
+type Activity string
+
+// These are the activities.
+const (
+	Active      Activity = "yes"
+	Inactive    Activity = "no"
+	NoSuchGroup Activity = "no such group"
+	Undecided   Activity = "unknown"
+)
+
+// ActiveHere judges the node of the View.
+func ActiveHere(v cluster.View, group string) Activity {
+	has := func(kind string) bool {
+		return slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == kind && t.Subject == v.Node })
+	}
+	i, err := FindGroup(v.Groups, group)
+	switch {
+	case v.Node == "", has("daemon_hung"):
+		return Undecided
+	case err != nil:
+		return NoSuchGroup
+	}
+	g := v.Groups[i]
+	mustYield := v.Shutdown || g.Disabled || v.Quorum != nil && !v.Quorum.Have && v.Quorum.Policy == "stop"
+	if g.Owner != v.Node || g.State != "running" || len(g.AlsoOn) > 0 || mustYield || has("groups_paused") {
+		return Inactive
+	}
+	return Active
+}

@@ -1,0 +1,29 @@
+package overview
+
+import (
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+)
+
+func TestActiveHere(t *testing.T) {
+	for i, c := range []struct {
+		change func(*cluster.View)
+		want   Activity
+	}{
+		{func(*cluster.View) {}, Active},
+		{func(v *cluster.View) { v.Quorum = &cluster.QuorumView{Policy: "freeze"} }, Active},
+		{func(v *cluster.View) { v.Quorum = &cluster.QuorumView{Policy: "stop"} }, Inactive},
+		{func(v *cluster.View) { v.Groups[0].Owner = "b" }, Inactive},
+		{func(v *cluster.View) { v.Groups[0].AlsoOn = []string{"b"} }, Inactive},
+		{func(v *cluster.View) { v.Groups[0].State = "stopping" }, Inactive},
+		{func(v *cluster.View) { v.Troubles = []cluster.Trouble{{Kind: "groups_paused", Subject: "a"}} }, Inactive},
+		{func(v *cluster.View) { v.Troubles = []cluster.Trouble{{Kind: "daemon_hung", Subject: "a"}} }, Undecided},
+		{func(v *cluster.View) { v.Groups[0].Name = "shop" }, NoSuchGroup},
+	} {
+		v := cluster.View{Node: "a", Groups: []cluster.GroupView{{Name: "wiki", Key: "db", Resources: []string{"db"}, Owner: "a", State: "running"}}}
+		if c.change(&v); ActiveHere(v, "wiki") != c.want {
+			t.Errorf("case %d: got %q, want %q", i, ActiveHere(v, "wiki"), c.want)
+		}
+	}
+}
