@@ -55,7 +55,7 @@ PREPARE = 'stores needs compile-system'
 LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 	'interop interop-config | e2e-drbd' 'e2e-heartbeat | unit-tools' 'guides databases changes | life' \
 	'upgrade upgrade-previous recipe-postgresql | units recipe-runbook' \
-	'availability-sample availability-bucket | recipe-backup recipe-bucket' \
+	'availability-sample availability-bucket | recipe-backup recipe-bucket recipe-web' \
 	browser e2e-busy race campaign-sample vm-sample kernel-alone kernel-peer
 
 # Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
@@ -91,7 +91,8 @@ SETS   = all
 SYSTEM = tests/debian.sh $(SETS) -- env
 demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
-bench-drbd bench-scrub databases: SETS = drbd databases
+bench-scrub databases: SETS = drbd databases
+bench-drbd: SETS = bench
 availability campaign bench-rivals bench-drill overload soak-cluster life changes harmless vm playground: SETS = machines
 hosts: SETS = hosts
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
@@ -236,7 +237,7 @@ pair:
 
 # units: the packages, and services of the distribution, on machines that a systemd of their own boots.
 units:
-	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits|TestServices$$|TestMonitoredServices$$|TestPostgresCheck$$|TestMachines$$|TestFenceDrill$$|TestStandbyDrills$$' ./tests/install
+	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits|TestServices$$|TestMonitoredServices$$|TestPostgresCheck$$|TestMachines$$|TestFenceDrill$$|TestStandbyDrills$$|TestJobsOnXFS$$' ./tests/install
 
 # life: a cluster from one server to two and back, with the verbs of hb. KILL=yes kills each verb in each step and repeats it.
 # UPDATE=yes rewrites the golden files of the plans and their results.
@@ -381,6 +382,8 @@ compile-system: compile
 	for commit in $(PREVIOUS); do $(call releases,$$commit) true || exit; done
 recipe-postgresql:
 	$(MAKE) recipes ONLY=postgresql
+recipe-web:
+	$(MAKE) recipes ONLY=web-application
 recipe-runbook:
 	$(MAKE) recipes ONLY=runbook
 recipe-backup:

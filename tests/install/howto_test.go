@@ -61,6 +61,8 @@ var recipes = []recipe{
 	{page: "bucket-witness", parts: []string{prepared, database + "#Test a switchover", "witness#Use a bucket", "test/bucket"},
 		surroundings: func(f *fresh) { f.AddObjectStore() }, afterwards: bucketKeyIsTested},
 	{page: "mariadb", parts: []string{prepared, "mariadb", "test/mariadb"}},
+	{page: "web-application", parts: []string{prepared, "web-application#Install the application#Create the cluster", "test/web-application#Surroundings",
+		"web-application#Test it#Change one part#Add a part, and renew the certificate#Keep a cron job", "test/web-application#Failover"}},
 	{page: "cyrus", parts: []string{prepared, "mariadb#Create the cluster", "cyrus", "test/cyrus"}, site: machines.SiteOptions{SpareDisks: true}},
 	{page: "containers", parts: containerParts},
 	{page: "virtual-machines", parts: guestParts, surroundings: libvirtHosts},

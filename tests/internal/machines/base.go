@@ -118,10 +118,7 @@ func copyBase(dir string, more []string) error {
 
 // unneeded reports whether a file is documentation or locale data, which no test reads.
 func unneeded(file string) bool {
-	if file == "/usr/share/zoneinfo/zone.tab" { // Cyrus does not start without it.
-		return false
-	}
-	return slices.ContainsFunc([]string{"doc/", "man/", "locale/", "info/", "zoneinfo/", "i18n/", "lintian/"}, func(d string) bool {
+	return slices.ContainsFunc([]string{"doc/", "man/", "locale/", "info/", "zoneinfo/right/", "i18n/", "lintian/"}, func(d string) bool {
 		return strings.HasPrefix(file, "/usr/share/"+d)
 	}) || strings.Contains(file, "/gconv/")
 }
