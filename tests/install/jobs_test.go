@@ -20,7 +20,7 @@ func TestJobsOnXFS(t *testing.T) {
 	needSystemd(t)
 	f := &fresh{machines.NewSite(t, freshImage(t, "xfsprogs"), machines.SiteOptions{Witness: true, DiskSize: 400 << 20}), t}
 	defer f.Report("jobs")
-	const idle = "rm -f /run/ticks; sleep 2; test ! -e /run/ticks"
+	const idle = "rm -f /run/ticks && sleep 2 && test ! -e /run/ticks"
 	const await = `await() { timeout 90 sh -c "until $1; do sleep 0.5; done"; }; `
 	f.allowSSH()
 	f.expect("client", `ssh serv-a 'ssh-keyscan witness >>.ssh/known_hosts; cat .ssh/id_ed25519.pub' | ssh witness 'cat >>.ssh/authorized_keys'`, 0, "")
@@ -41,7 +41,7 @@ func TestJobsOnXFS(t *testing.T) {
 	f.expect("serv-a", "exec 3<>/dev/tcp/127.0.0.1/7 && hb move notes -y && timeout 5 cat <&3 && "+idle, 0, "")
 	f.expect("serv-a", await+"systemctl start --no-block mail; await 'hb_mon -s | grep CRITICAL' && systemctl stop mail && hb status --wait", 0, "jobs.timer")
 	f.expect("serv-a", await+"rm /etc/systemd/system/mail.service; systemctl daemon-reload; await 'hb_mon -s | grep mail.service'", 0, "")
-	f.expect("serv-b", "hb apply -y && hb status --wait && hb remove notes -y", 0, "")
+	f.expect("serv-b", "hb apply --overwrite -y && hb status --wait && hb remove notes -y", 0, "")
 	f.expect("serv-b", "hb add notes echo.socket jobs.timer --disk=/dev/sdb --overwrite=/dev/sdb --name=office -y "+
 		"--replication=serv-a=198.51.100.11 --replication=serv-b=198.51.100.12 && hb status --wait", 0, "The data stays")
 	f.expect("serv-b", "echo second >/srv/notes/b", 0, "")
