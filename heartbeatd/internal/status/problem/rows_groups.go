@@ -151,7 +151,7 @@ clears the failure.`,
 	},
 	{
 		Kind: "stray_resource", Severity: Critical, Traits: OwnWords | Obstacle | Elsewhere, Runbook: "a-service-runs-twice",
-		Next:   []Step{{Text: "Stop the resource on {node}, and disable its start at boot. To wait for the result", Command: "hb status --wait"}},
+		Next:   []Step{{Text: "Stop the resource on {node}, with any service that it triggers, and disable its start at boot. To wait for the result", Command: "hb status --wait"}},
 		Manual: "A resource runs on a node that does not own its group.",
 	},
 	{
