@@ -8,7 +8,7 @@ import (
 )
 
 const jobUnits = `set -e; cd /etc/systemd/system; mkdir -p /srv/notes
-printf '[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >notes.service
+printf '[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n' | tee other.service >notes.service
 printf '[Service]\nType=oneshot\nExecStart=sh -c "while sleep 0.1; do echo >>/run/ticks; done"\n' >mail.service
 printf '[Timer]\nUnit=mail.service\nOnCalendar=*:*:*\nAccuracySec=1ms\n[Install]\nWantedBy=timers.target\n' >jobs.timer
 printf '[Service]\nExecStart=cat\nStandardInput=socket\n' >echo@.service
@@ -41,7 +41,7 @@ func TestJobsOnXFS(t *testing.T) {
 	f.expect("serv-a", "exec 3<>/dev/tcp/127.0.0.1/7 && hb move notes -y && timeout 5 cat <&3 && "+idle, 0, "")
 	f.expect("serv-a", await+"systemctl start --no-block mail; await 'hb_mon -s | grep CRITICAL' && systemctl stop mail && hb status --wait", 0, "jobs.timer")
 	f.expect("serv-a", await+"rm /etc/systemd/system/mail.service; systemctl daemon-reload; await 'hb_mon -s | grep mail.service'", 0, "")
-	f.expect("serv-b", "hb apply --overwrite -y && hb status --wait && hb remove notes -y", 0, "")
+	f.expect("serv-b", "hb apply --overwrite -y && hb status --wait && hb add other -y && hb remove notes -y", 0, "")
 	f.expect("serv-b", "hb add notes echo.socket jobs.timer --disk=/dev/sdb --overwrite=/dev/sdb --name=office -y "+
 		"--replication=serv-a=198.51.100.11 --replication=serv-b=198.51.100.12 && hb status --wait", 0, "The data stays")
 	f.expect("serv-b", "echo second >/srv/notes/b", 0, "")
