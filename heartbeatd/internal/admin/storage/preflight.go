@@ -277,8 +277,11 @@ func (p *preflight) mountPoints(n int) {
 func (s *State) foreign(d *Disk) []string {
 	ours := d.UUID != "" && d.UUID == s.Progress.UUID
 	untouched := ours && d.Mounts <= 1 && (d.LastMounted == "" || d.LastMounted == Scratch) // The copy mounts it once.
+	if d.FS() == XFS {
+		untouched = ours && slices.Equal(s.Facts[0].Mirror.MountedOn, []string{Scratch})
+	}
 	return slices.DeleteFunc(slices.Clone(d.Signatures), func(sig string) bool {
-		return sig == "drbd" || sig == "ext4" && untouched || sig == d.FS() && s.isSyncTarget(d)
+		return sig == "drbd" || sig == d.FS() && (untouched || s.isSyncTarget(d))
 	})
 }
 

@@ -25,7 +25,8 @@ func (d *Disk) FS() string {
 }
 
 // hasOwnXFS reports that an interrupted run has created the file system. XFS does not record whether anyone else has mounted
-// it since. So the setup may continue with it, but needs the operator's consent to erase it.
+// it since. So the setup may continue with it, but needs the operator's consent to erase it, unless it is still
+// mounted for the copy.
 func (s *State) hasOwnXFS(d *Disk) bool {
 	return d.FS() == XFS && d.UUID != "" && d.UUID == s.Progress.UUID
 }

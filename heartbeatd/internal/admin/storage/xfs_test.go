@@ -12,5 +12,8 @@ func TestXFSOfAnInterruptedRunIsErasedOnlyWithConsent(t *testing.T) {
 		if s := w.observe(); len(s.Refusals()) > 0 || len(s.Losses()) != losses || s.DiskContents(0) == "" {
 			t.Errorf("stage %d: refusals %q, losses %q", stage, s.Refusals(), s.Losses())
 		}
+		if w.facts[0].Mirror.MountedOn = []string{Scratch}; len(w.observe().Losses()) > 0 {
+			t.Errorf("stage %d: a copy that is still mounted needs consent", stage)
+		}
 	}
 }
