@@ -6,6 +6,7 @@ import (
 	"path"
 	"reflect"
 	"slices"
+	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
@@ -107,7 +108,17 @@ func (c *Change) addServices(peer string, p *host.Services) {
 	}
 }
 
+// copyServices also lets the local systemd read the edited units. Otherwise only the peer would run the new version.
 func (c *Change) copyServices(ctx context.Context, n *node) error {
+	var units []string
+	for _, item := range c.services[n.name].Changes {
+		if strings.Contains(item.Path, "/systemd/") {
+			units = append(units, item.Path)
+		}
+	}
+	if err := c.s.Here.Systemctl(ctx, host.Reread, units...); err != nil {
+		return err
+	}
 	copied, err := c.s.On(n.name).CopyConfig(ctx, host.Copy{Services: c.services[n.name]})
 	switch {
 	case err != nil:

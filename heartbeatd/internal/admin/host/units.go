@@ -39,6 +39,7 @@ const (
 	BeginStart    UnitAction = "begin_start" // It does not wait.
 	BeginStop     UnitAction = "begin_stop"
 	TryRestart    UnitAction = "try_restart"
+	Reread        UnitAction = "reread" // It takes the paths of edited files, and does nothing without systemd.
 )
 
 func (m *machine) Systemctl(ctx context.Context, action UnitAction, units ...string) error {

@@ -34,6 +34,9 @@ func (h *twin) Systemctl(ctx context.Context, action host.UnitAction, units ...s
 }
 
 func (n *Node) systemctl(action host.UnitAction, name string) error {
+	if action == host.Reread {
+		return nil
+	}
 	if slices.Contains([]string{heartbeatUnit, drbdUnit, drbddUnit}, name) {
 		return n.controlCluster(action, name)
 	}
@@ -50,7 +53,7 @@ func (n *Node) systemctl(action host.UnitAction, name string) error {
 		return n.startUnit(name)
 	case host.Start, host.BeginStart:
 		_ = n.startUnit(name) // systemd does not notice the failure of a simple service.
-	case host.TryRestart:
+	case host.TryRestart, host.Reread:
 	}
 	return nil
 }

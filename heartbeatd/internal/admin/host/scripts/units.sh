@@ -17,6 +17,7 @@ start() { systemctl start -- "$@"; }
 stop() { systemctl stop -- "$@"; }
 begin_start() { systemctl start --no-block -- "$@"; }
 begin_stop() { systemctl stop --no-block -- "$@"; }
+reread() { [ ! -d "$runtime" ] || systemctl daemon-reload; }
 try_restart() { systemctl try-restart -- "$@"; }
 
 # start_and_watch: systemd reports a simple service as active before its program has even been found.
