@@ -6,6 +6,7 @@ func TestXFSOfAnInterruptedRunIsErasedOnlyWithConsent(t *testing.T) {
 	for stage, losses := range map[Stage]int{Synced: 2, Copied: 0} {
 		w := newWorld(t)
 		w.runUntil(stage)
+		w.facts[0].Mirror.MountedOn = nil
 		for i := range w.facts {
 			w.facts[i].Disk.UUID, w.facts[i].Disk.Signatures = "uuid", []string{"drbd", XFS}
 		}

@@ -15,7 +15,7 @@ var activeVerb = verb{
 
     */5 * * * * www-data hb active wiki && php /srv/wiki/jobs.php
 
-It exits with 0 while this node runs the group. It exits with 1, and prints nothing, if the group runs elsewhere, or is starting,
+It exits with 0 while this node runs the group. It exits with 1, and prints nothing, if the group runs elsewhere, or is starting, partly started,
 paused, stopping or stopped. The exit code is 2 for an unknown group, and 3 if heartbeat is not running or does not answer within 2 s.
 
 This ends no job that has begun, so a long job can still run after a switchover. For such a job, put a systemd timer into the group.`,

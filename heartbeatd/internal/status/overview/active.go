@@ -34,7 +34,7 @@ func ActiveHere(v cluster.View, group string) Activity {
 	}
 	g := v.Groups[i]
 	mustYield := v.Shutdown || g.Disabled || v.Quorum != nil && !v.Quorum.Have && v.Quorum.Policy == "stop"
-	if g.Owner != v.Node || g.State != "running" || len(g.AlsoOn) > 0 || mustYield || has("groups_paused") {
+	if g.Owner != v.Node || g.State != "running" || len(g.AlsoOn)+len(g.Absent) > 0 || mustYield || has("groups_paused") {
 		return Inactive
 	}
 	return Active

@@ -16,6 +16,7 @@ func TestActiveHere(t *testing.T) {
 		{func(v *cluster.View) { v.Quorum = &cluster.QuorumView{Policy: "stop"} }, Inactive},
 		{func(v *cluster.View) { v.Groups[0].Owner = "b" }, Inactive},
 		{func(v *cluster.View) { v.Groups[0].AlsoOn = []string{"b"} }, Inactive},
+		{func(v *cluster.View) { v.Groups[0].Absent = []string{"db"} }, Inactive},
 		{func(v *cluster.View) { v.Groups[0].State = "stopping" }, Inactive},
 		{func(v *cluster.View) { v.Troubles = []cluster.Trouble{{Kind: "groups_paused", Subject: "a"}} }, Inactive},
 		{func(v *cluster.View) { v.Troubles = []cluster.Trouble{{Kind: "daemon_hung", Subject: "a"}} }, Undecided},
