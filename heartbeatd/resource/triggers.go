@@ -3,12 +3,15 @@ package resource
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/freezer"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
+	"example.org/classicha.git/internal/pace"
 )
 
 // A trigger is a timer, socket or path unit, and its job is the service that it starts. A job need not run, and its failure is
@@ -17,20 +20,43 @@ import (
 func isTrigger(u systemd.Unit) bool { return services.IsTrigger(u.ID) }
 
 // jobsOf asks systemd only if one of the units has a job.
-func (r *Runner) jobsOf(ctx context.Context, units []systemd.Unit) ([]systemd.Unit, error) {
+func (r *Runner) jobsOf(ctx context.Context, units []systemd.Unit) (jobs []systemd.Unit, err error) {
 	var names []string
 	for _, u := range units {
 		names = append(names, u.Triggers...)
 	}
-	var jobs []systemd.Unit
-	for some := range slices.Chunk(names, 20) { // With Accept=yes, each connection has one, and an answer has a limited size.
+	triggered, err := r.showMany(ctx, names)
+	for _, u := range triggered {
+		// A daemon that a target only wants may serve others too.
+		isTarget := path.Ext(u.ID) == ".target"
+		started, err := r.showMany(ctx, slices.DeleteFunc(u.Starts(), func(name string) bool {
+			return path.Ext(name) != ".service" || !isTarget && !slices.Contains(u.ConsistsOf, name)
+		}))
+		if err != nil {
+			return nil, err
+		}
+		if !isTarget {
+			jobs = append(jobs, u)
+		}
+		for _, s := range started {
+			if slices.Contains(u.ConsistsOf, s.ID) || s.Type == "oneshot" && s.NeedsProcess() {
+				jobs = append(jobs, s)
+			}
+		}
+	}
+	return jobs, err
+}
+
+// showMany asks in batches: with Accept=yes, each connection has a unit, and an answer has a limited size.
+func (r *Runner) showMany(ctx context.Context, names []string) (units []systemd.Unit, err error) {
+	for some := range slices.Chunk(names, 20) {
 		list, err := r.showAll(ctx, some...)
 		if err != nil {
 			return nil, err
 		}
-		jobs = append(jobs, list...)
+		units = append(units, list...)
 	}
-	return jobs, nil
+	return units, nil
 }
 
 // activeJobs returns those of a resource's unit and of its parts. The unit must have been looked at before.
@@ -47,9 +73,15 @@ func (r *Runner) stopJobs(ctx context.Context, unit string) (stopping bool) {
 			return false
 		}
 	}
-	if names := unitIDs(slices.DeleteFunc(jobs, func(job systemd.Unit) bool { return job.Active == "deactivating" && job.Job })); len(names) > 0 {
-		r.log(entityRM, "info", "stopping "+strings.Join(names, ", ")+", which "+unit+" triggers")
-		return r.run(ctx, program{path: "systemctl", args: append([]string{"stop", "--no-block", "--"}, names...), env: r.env(r.o.HaDir, nil), limit: r.o.StatusTimeout}).Exit != notAllowed
+	for _, job := range jobs {
+		if job.Active == "deactivating" && job.Job {
+			continue
+		}
+		r.log(entityRM, "info", "stopping "+job.ID+", which "+unit+" triggers")
+		if r.run(ctx, program{path: "systemctl", args: []string{"stop", "--no-block", "--", job.ID}, env: r.env(r.o.HaDir, nil), limit: r.o.StatusTimeout}).Exit == notAllowed {
+			_, _ = r.systemctl(ctx, "kill", "--", job.ID)
+			pace.Sleep(ctx, time.Second)
+		}
 	}
 	return slices.ContainsFunc(r.lastSeen(unit), isTrigger)
 }

@@ -30,11 +30,31 @@ func TestJobStopsWithItsTrigger(t *testing.T) {
 }
 
 func TestJobThatRemainsFailsTheStop(t *testing.T) {
-	for _, stop := range []string{"exit 4", "echo TasksCurrent=1 >>$d/$u; state $u failed"} {
-		e := withTimer(t, "active")
-		e.unit("mail.service.stop", stop)
-		if res := e.r.Stop(t.Context(), ParseWord("jobs.timer")); res.OK() {
-			t.Errorf("%s: the stop has succeeded", stop)
+	e := withTimer(t, "active")
+	e.unit("mail.service.stop", "echo TasksCurrent=1 >>$d/$u; state $u failed")
+	if res := e.r.Stop(t.Context(), ParseWord("jobs.timer")); res.OK() {
+		t.Error("the stop has succeeded")
+	}
+}
+
+func TestJobThatRefusesItsStopGetsASignal(t *testing.T) {
+	e := withTimer(t, "active")
+	e.unit("mail.service.stop", "! grep -q '^kill mail' $CALLS || state $u inactive; exit 4")
+	if res := e.r.Stop(t.Context(), ParseWord("jobs.timer")); !res.OK() {
+		t.Errorf("%+v", res)
+	}
+}
+
+func TestJobsOfATriggeredTargetStop(t *testing.T) {
+	e := withTimer(t, "active")
+	e.unit("jobs.timer", "LoadState=loaded\nTriggers=jobs.target\nActiveState=active\n")
+	e.unit("jobs.target", "LoadState=loaded\nActiveState=inactive\nWants=mail.service part.service shared.service\nConsistsOf=part.service\n")
+	e.unit("part.service", "LoadState=loaded\nActiveState=active\n")
+	e.unit("shared.service", "LoadState=loaded\nActiveState=active\n")
+	e.r.Stop(t.Context(), ParseWord("jobs.timer"))
+	for name, want := range map[string]string{"mail": "=inactive", "part": "=inactive", "shared": "=active"} {
+		if got := read(t, e.dir+"/systemd/"+name+".service"); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", name, got)
 		}
 	}
 }

@@ -51,7 +51,7 @@ type Unit struct {
 	WantedBy    []string // units that start it with them
 	RequiredBy  []string // those that cannot do without it
 	TriggeredBy []string // sockets, timers and the like that start it
-	Triggers    []string // the services that it starts, if it is a socket, a timer or a path unit
+	Triggers    []string // the services and targets that it starts, if it is a socket, a timer or a path unit
 	Source      string   // what a generator made it of: an init script, /etc/fstab, ...
 
 	StartTimeout time.Duration // TimeoutStartUSec; 0 means none
@@ -132,7 +132,7 @@ func (u *Unit) set(name, value string) {
 	case "TriggeredBy":
 		u.TriggeredBy = strings.Fields(value)
 	case "Triggers":
-		u.Triggers = slices.DeleteFunc(strings.Fields(value), func(name string) bool { return path.Ext(name) != ".service" })
+		u.Triggers = slices.DeleteFunc(strings.Fields(value), func(name string) bool { return path.Ext(name) != ".service" && path.Ext(name) != ".target" })
 	case "ConditionResult":
 		u.unmet = value == "no"
 	case "ConditionTimestampMonotonic":
@@ -241,7 +241,7 @@ func (u Unit) Parts() []string {
 		return nil
 	}
 	var parts []string
-	for _, p := range slices.Concat(u.Wants, u.needs) {
+	for _, p := range u.Starts() {
 		works := slices.Contains(u.ConsistsOf, p) || target && u.Running() && strings.HasSuffix(p, ".service")
 		if works && !slices.Contains(parts, p) {
 			parts = append(parts, p)
@@ -249,6 +249,9 @@ func (u Unit) Parts() []string {
 	}
 	return parts
 }
+
+// Starts returns the units that are started with it.
+func (u Unit) Starts() []string { return slices.Concat(u.Wants, u.needs) }
 
 // String is the state as systemctl status shows it.
 func (u Unit) String() string {
