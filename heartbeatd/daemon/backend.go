@@ -44,23 +44,28 @@ const viewPatience = 500 * time.Millisecond
 
 // freshView asks the loop for the state of this moment.
 func (d *Daemon) freshView(ctx context.Context) (cluster.View, error) {
+	if v := d.askView(ctx); v.Node != "" {
+		return v, nil
+	}
+	return d.lastView()
+}
+
+// askView returns the zero View if the loop does not answer.
+func (d *Daemon) askView(ctx context.Context) (v cluster.View) {
 	ctx, cancel := context.WithTimeout(ctx, viewPatience)
 	defer cancel()
 	answer := make(chan cluster.View, 1)
 	select {
 	case d.calls <- func() { answer <- d.snapshot() }:
 	case <-d.done:
-		return d.lastView()
 	case <-ctx.Done():
-		return d.lastView()
 	}
 	select {
-	case v := <-answer:
-		return v, nil
+	case v = <-answer:
 	case <-d.done:
 	case <-ctx.Done():
 	}
-	return d.lastView()
+	return v
 }
 
 func (d *Daemon) lastView() (cluster.View, error) {
@@ -77,7 +82,7 @@ func (b backend) View() cluster.View {
 
 func (b backend) Param(name string) (string, bool) {
 	if group, ok := strings.CutPrefix(name, overview.ActiveParam); ok {
-		return string(overview.ActiveHere(b.View(), group)), true
+		return string(overview.ActiveHere(b.d.askView(b.d.ctx), group)), true
 	}
 	return b.d.conf.HA.Param(name)
 }
