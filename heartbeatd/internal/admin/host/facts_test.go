@@ -58,6 +58,7 @@ for i in 0 1 2 3 4; do lacks $i program "$PWD/$i"; done; lacks 5 program sh; lac
 
 func FuzzParseFacts(f *testing.F) {
 	f.Add("fact address eth0 192.0.2.11/24\nfact kind 0 unit\nfact running 7 x\nfact unit -1\nfact superblock 00\nfact id user a 1\nfact lacks 0\nsh: 1: not found\n")
+	f.Add("fact xfs-superblock 58465342" + strings.Repeat("ff", 244) + "\n")
 	f.Add(strings.ReplaceAll("\n"+shown, "\n", "\nfact property 1 "))
 	f.Fuzz(func(t *testing.T, out string) {
 		facts := parseFacts(out, Inquiry{Targets: make([]storage.Target, 2)})

@@ -27,9 +27,11 @@ type initRecord struct {
 }
 
 // A job with bind mounts has its own format, so that an older hb_init does not continue it without copying the data.
+// So has a job with XFS, for which it would create ext4.
 const (
 	initRecordFormat      = 1
 	initRecordFormatBinds = 2
+	initRecordFormatXFS   = 3
 )
 
 func (i *initializing) recordPath() string { return path.Join(i.target, "hb_init.state") }
@@ -59,7 +61,7 @@ func parseInitRecord(data []byte) (*initRecord, error) {
 	}
 	p := r.Progress
 	switch {
-	case r.Format != initRecordFormat && r.Format != initRecordFormatBinds:
+	case r.Format < initRecordFormat || r.Format > initRecordFormatXFS:
 		return nil, fmt.Errorf("it has the unknown format %d", r.Format)
 	case r.Job == nil || len(r.Job.Nodes) == 0 || r.Job.Disk != "" && (len(r.Job.Nodes) > 2 || !path.IsAbs(r.Job.Mount)),
 		p.Stage < storage.Configured || p.Stage > storage.Done, (p.Stage > storage.Configured || p.UUID != "") && !uuidPattern.MatchString(p.UUID):
@@ -93,7 +95,9 @@ func (i *initializing) continues(r *initRecord) bool {
 
 func (i *initializing) newRecord(a *setup.Answers, old *initRecord) *initRecord {
 	r := &initRecord{Format: initRecordFormat, Options: i.optionsDigest(), Job: a.Job()}
-	if len(a.Binds) > 0 {
+	if a.FSType != "" {
+		r.Format = initRecordFormatXFS
+	} else if len(a.Binds) > 0 {
 		r.Format = initRecordFormatBinds
 	}
 	if old != nil && old.Job.SameStorage(r.Job) {

@@ -2,6 +2,7 @@ package verbs
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -106,4 +107,13 @@ func FuzzInitRecord(f *testing.F) {
 			t.Errorf("%s: an unfinished setup has no steps", data)
 		}
 	})
+}
+
+func TestRecordOfAnXFSSetupHasItsOwnFormat(t *testing.T) {
+	for fs, want := range map[string]int{"": 1, "xfs": 3} {
+		r := (&initializing{call: &call{}}).newRecord(&setup.Answers{FSType: fs}, nil)
+		if _, err := parseInitRecord(fmt.Appendf(nil, `{"Format":%d,"Job":{"Nodes":[{"Name":"a"}]}}`, r.Format)); r.Format != want || err != nil {
+			t.Errorf("%q: format %d, %v", fs, r.Format, err)
+		}
+	}
 }
