@@ -24,6 +24,8 @@ func TestFilesOfAnApplication(t *testing.T) {
 		{"nginx", tree{nginx: "ssl_certificate /etc/letsencrypt/live/a/cert.pem;", "/etc/letsencrypt/live/a/cert.pem": "-> ../../archive/1.pem", "/etc/letsencrypt/archive/1.pem": pem},
 			"", "/etc/nginx /etc/letsencrypt"},
 		{"haproxy", tree{"/etc/haproxy/haproxy.cfg": "ca-base /etc/ssl\nbind :443 ssl crt /etc/ssl/a.pem\n# crt /etc/ssl/b.pem", "/etc/ssl/a.pem": pem, "/etc/ssl/b.pem": pem}, "", "/etc/haproxy /etc/ssl/a.pem"},
+		{"haproxy", tree{"/etc/haproxy/haproxy.cfg": "bind :443 ssl crt /etc/ssl/sites/ crt-list /etc/ssl/list", "/etc/ssl/sites/a.pem": pem, "/etc/ssl/list": "/etc/ssl/b.pem [alpn h2] b", "/etc/ssl/b.pem": pem},
+			"", "/etc/haproxy /etc/ssl/b.pem /etc/ssl/list /etc/ssl/sites"},
 		{"php8.2-fpm", tree{"/etc/php/": ""}, "", "/etc/php"},
 		{"valkey-server", tree{"/etc/valkey/valkey.conf": "dir /data"}, "/data", "/etc/valkey"},
 	} {

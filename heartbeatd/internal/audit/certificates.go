@@ -75,12 +75,34 @@ func (a *audit) pemFiles(configuration []string) (found []string) {
 		text, _ := a.read(file)
 		for line := range strings.Lines(text) {
 			if aboutTLS.MatchString(line) {
-				found = append(found, pathsIn(line)...)
+				found = append(found, a.pemsIn(line)...)
 			}
 		}
 	}
-	return slices.DeleteFunc(found, func(name string) bool {
+	return found
+}
+
+// certificateSet matches the options of HAProxy that can name a directory or a list of certificates.
+var certificateSet = regexp.MustCompile(`\s(crt|crt-list)\s+"?(/[^\s"]+)`)
+
+func (a *audit) pemsIn(line string) []string {
+	isNoPEM := func(name string) bool {
 		text, _ := a.read(name)
 		return !strings.Contains(text, "-----BEGIN ")
-	})
+	}
+	line, _, _ = strings.Cut(line, "#")
+	found := slices.DeleteFunc(pathsIn(line), isNoPEM)
+	for _, m := range certificateSet.FindAllStringSubmatch(" "+line, -1) {
+		switch name := path.Clean(m[2]); {
+		case m[1] == "crt-list":
+			list, _ := a.read(name)
+			found = append(found, name)
+			for entry := range strings.Lines(list) {
+				found = append(found, slices.DeleteFunc(pathsIn(entry), isNoPEM)...)
+			}
+		case a.isDir(name):
+			found = append(found, name)
+		}
+	}
+	return found
 }
