@@ -14,6 +14,9 @@ import (
 	"time"
 
 	"github.com/cockroachdb/datadriven"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/sim/tracehash"
 )
 
 // TestCases runs the scripted cases. One case runs with -run TestCases/FILE/CASE, and -v shows all events of a failure.
@@ -22,13 +25,14 @@ func TestCases(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no cases found: %v", err)
 	}
+	runs := cluster.TraceFlags.Collect(t)
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			t.Parallel()
 			macros := commonMacros(t)
 			datadriven.RunTestAny(keepGoing{t}, file, func(_ testing.TB, d *datadriven.TestData) string {
 				if d.Cmd == "case" {
-					return runCase(t, d, macros)
+					return runCase(t, d, macros, runs)
 				}
 				define(t, d, macros)
 				return ""
@@ -92,7 +96,7 @@ func readLines(file string, first int, text string) (lines []line) {
 }
 
 // runCase runs all variants of a case. If one fails or is not selected, the expected output stays as it is.
-func runCase(t *testing.T, d *datadriven.TestData, macros map[string][]line) string {
+func runCase(t *testing.T, d *datadriven.TestData, macros map[string][]line, runs *tracehash.Runs) string {
 	t.Helper()
 	if len(d.CmdArgs) != 1 {
 		t.Fatalf("%s: a case needs one name", d.Pos)
@@ -102,6 +106,7 @@ func runCase(t *testing.T, d *datadriven.TestData, macros map[string][]line) str
 	for _, v := range variants {
 		t.Run(v.name, func(t *testing.T) {
 			h := newHarness(t)
+			h.trace = runs.Trace(strings.TrimPrefix(t.Name(), "TestCases/"))
 			maps.Copy(h.macros, macros)
 			h.runLines(v.lines)
 			output += h.output.String()

@@ -12,6 +12,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/internal/sim/coretrace"
+	"example.org/classicha.git/internal/sim/tracehash"
 )
 
 // The harness runs a cluster in simulated time for all hand-written tests. It is in a package of its own, so it can use
@@ -19,12 +21,15 @@ import (
 
 var epoch = time.Unix(1700000000, 0)
 
+func init() { cluster.HashStep = coretrace.Add }
+
 // harness is the network, the witness and the clock of one cluster, and the record of all that happened in it.
 type harness struct {
 	t        *testing.T
 	macros   map[string][]line
 	position string // of the command that is running
 	output   strings.Builder
+	trace    *tracehash.Trace // It may be nil.
 
 	now      time.Time
 	machines []*machine

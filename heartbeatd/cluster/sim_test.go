@@ -332,9 +332,9 @@ func runSimulation(t *testing.T, newWorld worldMaker) {
 	t.Helper()
 	first, count, show := seeds.Chosen("HB", seeds.Quick)
 	switch {
-	case *updateHashes:
+	case TraceFlags.Update:
 		first, count = 1, tracehash.Seeds
-	case *actionsFile != "":
+	case TraceFlags.Actions != "":
 		listActions(t, newWorld(first, soundRules, false))
 		return
 	case show:
@@ -353,7 +353,7 @@ func runSimulation(t *testing.T, newWorld worldMaker) {
 	t.Logf("%d seeds, %d failed", count, len(failed))
 	reportExceptions(t, excepted)
 	if len(failed) == 0 {
-		tracehash.Check(t, hashes, *updateHashes, "./heartbeatd/cluster", "HB_SEED")
+		tracehash.Check(t, hashes, TraceFlags.Update, "./heartbeatd/cluster", "HB_SEED")
 	}
 }
 

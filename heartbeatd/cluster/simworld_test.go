@@ -306,7 +306,7 @@ func (n *simNode) step(ev Event) {
 	now := n.clock.Read(n.w.Now())
 	n.inputs.record(n, ev)
 	acts := append(make([]Action, 0, 8), n.core.Step(now, ev)...) // what they cause may step the core again
-	n.hashActions(now, acts)
+	HashStep(n.w.hashes, n.i+1, now, n.core, acts)
 	n.w.alerts.learns(n)
 	if n.core.withdrawn != "" {
 		n.w.fail("%s takes itself for a clone", n.name)

@@ -5,6 +5,7 @@ import (
 
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/sim/tracehash"
 )
 
 // Config is what the two machines and their world are like.
@@ -45,6 +46,7 @@ type Config struct {
 	Faults []Fault
 
 	Mutation Mutation
+	Trace    *tracehash.Trace // It gets the steps of heartbeatd, and may be nil.
 }
 
 // strict: nothing can make two histories of the data. Both sides have to be fenced before

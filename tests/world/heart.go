@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/outdate"
 	"example.org/classicha.git/internal/sim"
+	"example.org/classicha.git/internal/sim/coretrace"
 )
 
 // heart is heartbeatd on a machine: the core, and what the daemon does around it.
@@ -186,7 +187,10 @@ func (h *heart) step(ev cluster.Event) {
 		return
 	}
 	run := h.run
-	for _, a := range append([]cluster.Action(nil), h.core.Step(h.m.clock.Read(w.Now()), ev)...) {
+	now := h.m.clock.Read(w.Now())
+	actions := slices.Clone(h.core.Step(now, ev))
+	coretrace.Add(w.c.Trace, h.m.i+1, now, h.core, actions)
+	for _, a := range actions {
 		if h.run != run {
 			return // an earlier action ended it
 		}

@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/internal/sim/invariants"
 	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/internal/sim/tracehash"
 )
 
 // part is something that not every setup has.
@@ -99,6 +100,8 @@ func (w *World) byRole(nodes [2]*machine) [2]*machine {
 	return nodes
 }
 
+var traceFlags = tracehash.NewFlags()
+
 // TestMatrix checks X2 and X3 for each setup, state and fault. It runs a sample, unless WORLD_SEEDS is set or -run names
 // cells. WORLD_SEED varies the timing, and WORLD_TRACE=1 prints the runs.
 func TestMatrix(t *testing.T) {
@@ -116,6 +119,7 @@ func TestMatrix(t *testing.T) {
 		debug.SetGCPercent(percent)
 		invariants.Report(t, total.Exceptions, "../..", invariants.World, invariants.Replication)
 	})
+	runs := traceFlags.Collect(t)
 	for i, c := range cells() {
 		if !whole && i%sampleEvery != 0 {
 			continue
@@ -124,6 +128,9 @@ func TestMatrix(t *testing.T) {
 			t.Parallel()
 			config := Arbitrated(c.setup, seed+uint64(crc32.ChecksumIEEE([]byte(c.String()))))
 			config.Direct, config.Timed = true, true
+			if seed == 1 && i%sampleEvery == 0 {
+				config.Trace = runs.Trace(strings.TrimPrefix(t.Name(), "TestMatrix/"))
+			}
 			w := newWorld(config, out)
 			var outage, limit time.Duration
 			stats, err := w.play(func() { outage, limit = c.run(w) })

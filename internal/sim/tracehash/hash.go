@@ -11,6 +11,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"hash"
+	"math"
 	"reflect"
 	"slices"
 	"time"
@@ -67,6 +68,8 @@ func appendValue(b []byte, v reflect.Value) []byte {
 	switch {
 	case v.CanInt():
 		return binary.AppendVarint(b, v.Int())
+	case v.CanFloat():
+		return binary.AppendUvarint(b, math.Float64bits(v.Float()))
 	case v.CanUint():
 		return binary.AppendUvarint(b, v.Uint())
 	}

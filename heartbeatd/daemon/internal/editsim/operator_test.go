@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/internal/sim/tracehash"
 )
 
 // operator edits the files in rounds, each of which begins and ends with a healthy cluster. These invariants are checked:
@@ -288,10 +289,10 @@ func (o *operator) stopRound() {
 	}
 }
 
-func simulate(seed uint64, tamper func(*cluster.Config)) *world {
+func simulate(seed uint64, hashes *tracehash.Trace, tamper func(*cluster.Config)) *world {
 	ext := []string{"", "failover per-group|"}[seed%2] + []string{"", "monitor all interval=3s"}[seed/2%2]
 	o := &operator{world: newWorld(seed, []int{2, 2, 3}[seed%3], []string{"on", "off"}[seed/4%2], ext, ""), wrongOK: map[*node]int{}}
-	o.fenced, o.tamper = o.Chance(0.6), tamper
+	o.fenced, o.tamper, o.hashes = o.Chance(0.6), tamper, hashes
 	for range 2 + o.Intn(2) {
 		o.lines = append(o.lines, []string{o.anyNode().name, o.newResource(), o.newResource(), o.newResource()})
 	}
@@ -309,13 +310,16 @@ func simulate(seed uint64, tamper func(*cluster.Config)) *world {
 	return o.world
 }
 
+var traceFlags = tracehash.NewFlags()
+
 func TestSimulationEdits(t *testing.T) {
+	runs := traceFlags.Collect(t)
 	first, count, show := seeds.Chosen("HB", seeds.Quick)
 	if show {
 		count = 1
 	}
 	for _, f := range seeds.Run(first, count, 20, func(seed uint64) error {
-		w := simulate(seed, nil)
+		w := simulate(seed, runs.Seed(seed), nil)
 		if show {
 			fmt.Println(strings.Join(w.trace, "\n"))
 		}
@@ -327,7 +331,7 @@ func TestSimulationEdits(t *testing.T) {
 
 func TestOwnershipByLinesAloneIsCaught(t *testing.T) {
 	for seed := range uint64(200) {
-		w := simulate(seed, func(c *cluster.Config) {
+		w := simulate(seed, nil, func(c *cluster.Config) {
 			for g := range c.Groups {
 				c.Groups[g].IDs = nil
 			}

@@ -21,6 +21,8 @@ import (
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/sim"
+	"example.org/classicha.git/internal/sim/coretrace"
+	"example.org/classicha.git/internal/sim/tracehash"
 )
 
 type world struct {
@@ -39,6 +41,7 @@ type world struct {
 	tamper func(*cluster.Config)
 	errs   []error
 	trace  []string
+	hashes *tracehash.Trace // It may be nil.
 }
 
 // files are a node's configuration files.
@@ -245,7 +248,9 @@ func (n *node) step(ev cluster.Event) {
 		return
 	}
 	core := n.core
-	for _, a := range core.Step(n.w.clock(), ev) {
+	actions := core.Step(n.w.clock(), ev)
+	coretrace.Add(n.w.hashes, n.i+1, n.w.clock(), core, actions)
+	for _, a := range actions {
 		n.perform(a)
 	}
 	if n.tick.Stop(); !core.Next().IsZero() {
