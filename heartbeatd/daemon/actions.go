@@ -6,9 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 	"example.org/classicha.git/internal/hlog"
@@ -20,135 +18,121 @@ func (d *Daemon) perform(actions []cluster.Action) {
 	for _, a := range actions {
 		switch a := a.(type) {
 		case cluster.Send:
-			d.send(a)
+			d.links.Send(a)
 			continue
 		case cluster.SendTo:
-			d.sendTo(a)
+			d.links.SendTo(a)
 			continue
 		case cluster.Echo:
-			if m := d.pings[a.Node]; m != nil {
-				d.put(m, d.echo(a.Frame))
-			}
+			d.links.Ping(a)
 			continue
 		case cluster.Alive:
-			d.feedWatchdog(a.Within)
+			d.watchdog.Feed(a.Within)
 			d.service.Alive(time.Now())
-			d.noteConfirmed()
-			d.noteTimeLeft(a.Within)
+			d.tiebreaker.SaveConfirmed(d.node.LastConfirmed)
+			d.restarts.SetTimeLeft(a.Within, d.tiebreaker.Settings().Time)
 			continue
 		case cluster.Suspect:
-			d.watchdog.EndDrill()
-			d.suspect(a)
+			d.watchdog.Device().EndDrill()
+			d.mirrors.Suspect(a)
 			continue
 		case cluster.Log:
 			d.logCore(a)
 		case cluster.Run:
-			d.run(a)
+			d.resources.Run(a, d.node)
 		case cluster.CancelPromotions:
-			d.runner.CancelPromotions()
+			d.resources.Runner.CancelPromotions()
 		case cluster.Ask:
-			d.ask(a)
+			d.monitors.Check(a)
 			continue
 		case cluster.Probe:
-			d.probe(a)
+			d.monitors.Probe(a)
 		case cluster.DropAsk:
-			d.dropAsk(a.ID)
+			d.monitors.Cancel(a.ID)
 		case cluster.RunRC:
-			if d.runner != nil && len(d.waitingRC) < maxWaitingRC && d.runner.HasRC(a.Type) {
-				d.waitingRC = append(d.waitingRC, a)
-			}
+			d.resources.QueueRC(a)
 		case cluster.ByHandDone:
-			d.hands.tell(a.ID, public(d.secrets, a))
+			d.requests.hands.Reply(a.ID, public(d.secrets, a))
 		case cluster.CleanupDone:
-			d.cleanups.tell(a.ID, public(d.secrets, a))
+			d.requests.cleanups.Reply(a.ID, public(d.secrets, a))
 		case cluster.LinksReset:
-			d.linkResets.tell(a.ID, a)
+			d.requests.linkResets.Reply(a.ID, a)
 		case cluster.Alert:
 			d.alerts.Tell(public(d.secrets, d.names.Alert(a)))
 		case cluster.Fence:
-			d.fence(a.Node, a.ID)
+			d.fencing.Fence(a.Node, a.ID)
 		case cluster.ProbeFence:
-			d.probeFence(a.Node, a.ID)
+			d.fencing.Probe(a.Node, a.ID)
 		case cluster.PowerOn:
-			d.powerOn(a.Node, a.ID)
+			d.fencing.PowerOn(a.Node, a.ID)
 		case cluster.AbortFence:
-			d.abortFence(a.Node)
+			d.fencing.Abort(a.Node)
 		case cluster.StoreCopies:
-			d.storeCopies(a.Records)
+			d.files.SaveCopies(d.paths.copies(), a.Records)
 		case cluster.StoreCounter:
-			d.storeCounter(a.Value)
+			d.files.SaveCounter(d.paths.counter(), a.Value)
 		case cluster.PauseGroups:
-			d.pauseGroups(a)
+			d.resources.Pause(a)
 		case cluster.ResumeGroups:
-			close(d.resume)
+			d.resources.Resume()
 		case cluster.ResetLied:
-			d.spawn(func() { d.fencer.Lied(a.Node) })
+			d.loop.Go(func() { d.fencing.Devices().Lied(a.Node) })
 		case cluster.AskWitness:
-			if d.witness != nil {
-				d.witness.Identify(d.host, a.Standing, a.Lease)
-				d.witness.SetStateCounter(a.StateCounter)
-				d.witness.AskAs(a.ID, a.Do, a.Word)
-			} else if d.bucket != nil {
-				d.bucket.Ask(a)
-			}
+			d.tiebreaker.Request(a)
 		case cluster.NoteUnwritten:
-			d.noteUnwritten(a.State)
+			d.tiebreaker.SaveUnwritten(a.State)
 		case cluster.KeepMind:
-			d.keepMind(a)
+			d.tiebreaker.SaveVote(a)
 		case cluster.Emergency:
 			if a.Overdue {
-				d.dropVirtualIPs()
+				d.resources.DropVirtualIPs()
 			}
 			d.emergency.Act(a.Reason)
 		case cluster.WasReset:
-			d.wasFenced(a.Node)
+			d.clients.Fenced(a.Node)
+			d.mirrors.Fenced(a.Node)
 		case cluster.MayContinue:
-			d.mayContinue()
+			d.clients.QuorumChanged()
+			d.mirrors.QuorumChanged()
 		case cluster.RecallStandby:
-			go d.hint(a.Resource, control.HintRecallStandby)
+			d.mirrors.RecallStandby(a.Resource)
 		case cluster.Announce:
-			d.announce(a.Groups)
+			d.resources.Announce(a.Groups)
 		case cluster.Deliver:
-			if d.apiOpen {
-				d.clients.Deliver(a.Msg)
-			}
-			if d.dopd != nil {
-				d.dopd.Deliver(a.Msg)
-			}
+			d.clients.Deliver(a.Msg)
 		case cluster.Remember:
-			d.remember(a)
+			d.self.SavePeer(a.Node, a.Generation)
 		case cluster.RememberDecrypting:
-			d.keep(d.paths.decrypting(), "the list of peers that can decrypt", a.Peers)
+			d.files.SaveJSON(d.paths.decrypting(), "the list of peers that can decrypt", a.Peers)
 		case cluster.RememberPeerAddrs:
-			d.keep(d.paths.peerAddrs(), "the addresses of the peers", a.List)
+			d.files.SaveJSON(d.paths.peerAddrs(), "the addresses of the peers", a.List)
 		case cluster.RememberLeft:
-			d.keep(d.paths.left(), "the list of nodes stopped in maintenance mode", a.List)
+			d.files.SaveJSON(d.paths.left(), "the list of nodes stopped in maintenance mode", a.List)
 		case cluster.RememberPromises:
-			d.keep(d.paths.promises(), "the no_quorum settings of the other nodes", a.Of)
+			d.files.SaveJSON(d.paths.promises(), "the no_quorum settings of the other nodes", a.Of)
 		case cluster.MaintainDone:
-			d.maint.asked.tell(a.ID, a)
+			d.requests.maintenance.Reply(a.ID, a)
 		case cluster.CommUp:
-			d.commUp()
+			d.clients.Start()
 		case cluster.StopClients:
-			d.stopClients()
+			d.clients.Stop()
 		case cluster.DisarmWatchdog:
-			d.watchdog.Disarm()
+			d.watchdog.Device().Disarm()
 		case cluster.QuorumTaken:
-			d.quorumTaken()
+			d.tiebreaker.Adopt()
+			d.watchdog.LogExtraWait()
 		case cluster.Exit:
 			if a.Left == nil {
-				d.discard(state.SmallFile(d.paths.lines())) // after a stop those of haext.cf count
-			}
-			if a.Left == nil && d.runner != nil {
-				d.saveRunning() // heartbeat -k reads it, and it may still be that of a killed daemon
+				d.tiebreaker.ForgetSettings()
+				d.resources.SaveLedger() // heartbeat -k reads it, and it may still be that of a killed daemon
 			}
 			d.ending = &ending{code: a.Code, left: a.Left}
 		case cluster.Reexec:
 			d.ending = &ending{again: &a.Saved}
 		case cluster.Answer:
-			d.answers.tell(a.ID, a)
+			d.requests.answers.Reply(a.ID, a)
 		}
-		d.dirty = true
+		d.status.Invalidate()
 	}
 }
 
@@ -166,53 +150,23 @@ func (d *Daemon) logCore(a cluster.Log) {
 	log.Log(coreLevel(a.Level), a.Text)
 }
 
-// commUp: the cluster's communication is up. Clients may come, ours are started.
-func (d *Daemon) commUp() {
-	if err := d.clients.Listen(); err != nil {
-		d.log.Errorf("%v", err)
-	} else {
-		d.apiOpen = true
-	}
-	d.respawn.Start()
-	d.startDopd()
-}
-
-// stopClients ends the respawn clients behind the loop's back: each may take seconds.
-func (d *Daemon) stopClients() {
-	d.stopClient.Do(func() {
-		d.spawn(d.respawn.Stop)
-		if d.dopd != nil {
-			d.spawn(d.dopd.Close)
-		}
-	})
-}
-
 // publish copies the View for the status outputs if it changed, but not too often.
 func (d *Daemon) publish() {
 	now := time.Now()
-	if now.Before(d.nextPublish()) {
+	if now.Before(d.status.Next()) {
 		return
 	}
 	v := d.snapshot()
-	d.view.Store(&v)
-	defer d.reportProofs(now)
-	if changed := d.reportVerdict(now, &v); !changed && !d.dirty {
+	defer d.proofs.Report(now)
+	if !d.status.Publish(now, &v) {
 		return
 	}
-	d.dirty, d.publishAt = false, now.Add(publishEvery)
 	d.record.See(&v)
-	d.notePoweredOn(&v)
+	d.fencing.NoteReturned(&v)
 	if d.control != nil {
 		d.control.Changed()
 	}
 	d.service.Status(statusLine(&v))
-}
-
-func (d *Daemon) nextPublish() time.Time {
-	if d.dirty {
-		return d.publishAt
-	}
-	return d.verdicts.next
 }
 
 // snapshot is the core's View with what only the daemon knows.
@@ -220,34 +174,31 @@ func (d *Daemon) snapshot() cluster.View {
 	v := d.node.View()
 	v.Version, v.Program = version, release.Version
 	d.node.MarkFenced(&v)
-	if d.fencer != nil {
-		v.ShowFencing(d.fencer.View())
-		v.FenceDrills = d.fencer.Drills()
-	}
+	d.fencing.Show(&v)
 	var unread []string
-	unread, v.Changed = d.files.Status()
+	unread, v.Changed = d.inUse.files.Status()
 	v.Disks = d.mirrors.Disks()
-	d.history.See(&v)
-	d.viewDrills(&v)
-	d.viewWatchdogDrills(&v)
-	d.viewBackups(&v)
-	d.viewProofs(&v)
-	d.viewAnnouncements(&v)
+	d.status.Count(&v)
+	d.proofs.ShowDrills(&v, d.drills.Schedule())
+	d.watchdog.Show(&v)
+	d.backups.Show(&v)
+	d.proofs.Show(&v, d.node)
+	d.announcements.Show(&v)
 	if v.Quorum != nil && v.Quorum.Witness != nil {
-		v.Quorum.Witness.Host = d.quorum.Witness
+		v.Quorum.Witness.Host = d.tiebreaker.Settings().Witness
 	}
-	if len(unread) > 0 && !d.reloadAccepted.Load() {
+	if len(unread) > 0 && !d.inUse.reloadAccepted.Load() {
 		t := problem.Trouble{Node: v.Node, Kind: "reload_needed", Subject: v.Node, Text: "changed since heartbeat loaded the configuration"}.
 			Quote(": ", strings.Join(unread, ", ")).Advise(problem.AfterSemicolon, `run "systemctl reload heartbeat" (or "heartbeat -r") on `+v.Node)
 		v.Warnings, v.Causes = append(v.Warnings, t.Text), append(v.Causes, cluster.Trouble(t))
 	}
-	for _, m := range d.media {
+	for _, m := range d.links.Media() {
 		if s := m.Stats(); !s.Open {
 			v.Warn("link_not_open", m.Link(), fmt.Sprintf("%s %s is not open: %s", m.Kind(), m.Link(), s.LastError))
 		}
 	}
 	v = public(d.secrets, v) // before the verdict, which quotes and shortens its texts
-	d.verdicts.judge(&v)
+	d.status.Judge(&v)
 	return v
 }
 

@@ -28,7 +28,7 @@ func (n *testNode) reloadSaving(lines string, more func(*cluster.Saved)) {
 		n.t.Fatalf("ended with %+v, want another execution", e)
 	}
 	more(e.again)
-	if err := state.SaveHeld(n.paths.held(), d.heldBy(*e.again)); err != nil {
+	if err := state.SaveHeld(n.paths.held(), d.resources.Held(*e.again)); err != nil {
 		n.t.Fatal(err)
 	}
 	n.boot(options{restart: true, held: e.again.Held.String()})

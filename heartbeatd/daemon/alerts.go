@@ -17,7 +17,7 @@ import (
 // startAlerts makes what tells people of changes, if somebody is to be told.
 func (d *Daemon) startAlerts(env []string) {
 	o := alert.Options{
-		Lines: extOf(d.conf).Alerts, Node: d.conf.HA.Node, Env: env, Log: d.log, Start: d.startScript,
+		Lines: extOf(d.conf).Alerts, Node: d.conf.HA.Node, Env: env, Log: d.log, Start: d.launcher.Script,
 		Mail: config.MailProgram(sysenv.Executable),
 	}
 	if h := d.opt.handover; h != nil {
@@ -26,9 +26,9 @@ func (d *Daemon) startAlerts(env []string) {
 	if d.alerts = alert.New(o); d.alerts != nil {
 		d.onExit(exitAlerts, "alerts", func() {
 			if d.restartsInPlace() {
-				d.spawn(d.alerts.Suspend)
+				d.loop.Go(d.alerts.Suspend)
 			} else {
-				d.spawn(d.alerts.Close)
+				d.loop.Go(d.alerts.Close)
 			}
 		})
 		go d.watchAlertPrograms(o) // The daemon's end does not wait for it, since a program may be on a file system that hangs.
@@ -39,12 +39,12 @@ const alertProgramsEvery = 2 * time.Second
 
 // watchAlertPrograms reports alert programs that fail, or could not be run.
 func (d *Daemon) watchAlertPrograms(o alert.Options) {
-	for last := []cluster.Trouble(nil); d.ctx.Err() == nil; pace.Sleep(d.ctx, pace.Aligned(alertProgramsEvery)) {
+	for last := []cluster.Trouble(nil); d.loop.Context().Err() == nil; pace.Sleep(d.loop.Context(), pace.Aligned(alertProgramsEvery)) {
 		backlogs := d.alerts.Unsent()
 		failure := func(line int) string { return d.cleanOutput(backlogs[line].Failure) }
 		if list := alertTroubles(o, sysenv.Executable, failure); !slices.Equal(list, last) {
 			last = list
-			d.post(cluster.HostTroubles{Source: "alerts", List: list})
+			d.loop.Post(cluster.HostTroubles{Source: "alerts", List: list})
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/clientapi"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/message"
@@ -47,65 +48,47 @@ func (d *Daemon) freshView(ctx context.Context) (cluster.View, error) {
 	if v := d.askView(ctx); v.Node != "" {
 		return v, nil
 	}
-	return d.lastView()
+	return d.status.Last()
 }
 
 // askView returns the zero View if the loop does not answer.
-func (d *Daemon) askView(ctx context.Context) (v cluster.View) {
+func (d *Daemon) askView(ctx context.Context) cluster.View {
 	ctx, cancel := context.WithTimeout(ctx, viewPatience)
 	defer cancel()
-	answer := make(chan cluster.View, 1)
-	select {
-	case d.calls <- func() { answer <- d.snapshot() }:
-	case <-d.done:
-	case <-ctx.Done():
-	}
-	select {
-	case v = <-answer:
-	case <-d.done:
-	case <-ctx.Done():
-	}
-	return v
-}
-
-func (d *Daemon) lastView() (cluster.View, error) {
-	if v := d.view.Load(); v != nil {
-		return outdated(*v, time.Now()), nil
-	}
-	return cluster.View{}, errors.New("heartbeat is starting")
+	return loop.Query(ctx, d.loop, d.snapshot)
 }
 
 func (b backend) View() cluster.View {
-	v, _ := b.d.freshView(b.d.ctx)
+	v, _ := b.d.freshView(b.d.loop.Context())
 	return v
 }
 
 func (b backend) Param(name string) (string, bool) {
 	if group, ok := strings.CutPrefix(name, overview.ActiveParam); ok {
-		return string(overview.ActiveHere(b.d.askView(b.d.ctx), group)), true
+		return string(overview.ActiveHere(b.d.askView(b.d.loop.Context()), group)), true
 	}
 	return b.d.conf.HA.Param(name)
 }
 
 func (b backend) ClientJoined(name string, pid int, casual bool) {
 	if !casual {
-		b.d.post(cluster.ClientJoined{Name: name})
+		b.d.loop.Post(cluster.ClientJoined{Name: name})
 	}
 }
 
 func (b backend) ClientLeft(name, reason string) {
-	b.d.post(cluster.ClientLeft{Name: name, Reason: reason})
+	b.d.loop.Post(cluster.ClientLeft{Name: name, Reason: reason})
 }
 
 func (b backend) FromClient(name string, m *message.Message) {
-	b.d.post(cluster.FromClient{Name: name, Msg: m})
+	b.d.loop.Post(cluster.FromClient{Name: name, Msg: m})
 }
 
 // ClientStatus asks the core, which asks the other node.
 func (b backend) ClientStatus(ctx context.Context, node, client string) (bool, error) {
 	d := b.d
-	id := fmt.Sprintf("hbd-%d", d.questions.Add(1))
-	a, err := d.answers.ask(ctx, d, id, func() { d.step(cluster.AskClient{Node: node, Client: client, ID: id}) })
+	id := fmt.Sprintf("hbd-%d", d.requests.ids.Add(1))
+	a, err := d.requests.answers.Request(ctx, d.loop, id, func() { d.step(cluster.AskClient{Node: node, Client: client, ID: id}) })
 	if err != nil {
 		return false, cmp.Or(ctx.Err(), err)
 	}

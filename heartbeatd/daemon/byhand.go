@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
@@ -20,7 +19,7 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 	if len(args) != 3 {
 		return nil, fmt.Errorf("usage: %s KEY MARK CALLER", verb)
 	}
-	ev := cluster.ByHand{ID: d.questions.Add(1), Kind: cluster.Acquire}
+	ev := cluster.ByHand{ID: d.requests.ids.Add(1), Kind: cluster.Acquire}
 	if verb == "givegroup" {
 		ev.Kind = cluster.Release
 	}
@@ -29,15 +28,15 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 		return ctl.GroupReply{Verdict: cluster.HandRefused.String(),
 			Text: "heartbeat does not know group " + d.secrets.Text(args[0]) + " yet: run \"systemctl reload heartbeat\" (or \"heartbeat -r\") to read haresources again"}, nil
 	}
-	a, err := d.hands.ask(ctx, d, ev.ID, func() {
+	a, err := d.requests.hands.Request(ctx, d.loop, ev.ID, func() {
 		switch {
 		case args[2] == "rc":
 			ev.From = cluster.FromRC
-		case slices.ContainsFunc(d.ledger.Jobs(), func(job uint64) bool { return args[1] == d.jobMark(job) }),
-			d.ledger.Busy() && args[1] == "-" && descends(p.PID, os.Getpid()):
+		case d.resources.RunsJob(args[1]),
+			d.resources.Busy() && args[1] == "-" && descends(p.PID, os.Getpid()):
 			ev.From = cluster.FromJob
-		case p.PID != d.lastByHand: // The command repeats its request while the cluster is busy.
-			d.lastByHand = p.PID
+		case p.PID != d.requests.lastByHand: // The command repeats its request while the cluster is busy.
+			d.requests.lastByHand = p.PID
 			text := d.secrets.Text("ResourceManager " + verb + " " + args[0] + " was run by hand")
 			d.log.Infof("%s", text)
 			d.record.Said(text)
@@ -49,9 +48,6 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 	}
 	return ctl.GroupReply{Verdict: a.Verdict.String(), Text: a.Text, Exit: a.Exit}, nil
 }
-
-// jobMark is what the scripts of a job have in their environment.
-func (d *Daemon) jobMark(job uint64) string { return fmt.Sprintf("%s.%d", d.mark, job) }
 
 // descends follows the parents of a process up to another.
 func descends(pid, from int) bool {

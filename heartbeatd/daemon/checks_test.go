@@ -13,8 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/daemon/internal/scripts"
-	"example.org/classicha.git/heartbeatd/internal/reload"
+	"example.org/classicha.git/heartbeatd/daemon/internal/monitors"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/internal/testkit"
@@ -34,14 +33,13 @@ func newWorker(t *testing.T, checks ...monitor.Check) *worker {
 	if err := w.d.startScripts(); err != nil {
 		t.Fatal(err)
 	}
-	w.d.ledger = *scripts.NewLedger(reload.Lines(w.d.conf), cluster.Saved{}, nil)
-	var monitors []cluster.Monitor
-	for range checks {
+	w.d.resources.OpenLedger(cluster.Saved{})
+	for i, check := range checks {
 		rule := monitor.DefaultRule()
 		rule.Timeout = patience
-		monitors = append(monitors, cluster.Monitor{Group: 0, Resource: len(monitors), Rule: rule})
+		w.d.monitors.Add(cluster.Monitor{Group: 0, Resource: i, Rule: rule}, check)
 	}
-	w.d.watchServices(monitors, checks)
+	w.d.onExit(exitServices, "monitors", w.d.monitors.Close)
 	t.Cleanup(func() { w.finish() })
 	return w
 }
@@ -60,7 +58,7 @@ func (w *worker) do(actions ...cluster.Action) { w.d.perform(actions) }
 func (w *worker) event() cluster.Event {
 	w.t.Helper()
 	select {
-	case ev := <-w.d.inbox:
+	case ev := <-w.d.loop.Events():
 		return ev
 	case <-time.After(patience):
 		w.t.Fatal("no event comes")
@@ -179,9 +177,9 @@ func TestEndOfProcessIsNews(t *testing.T) {
 	w.do(cluster.DropAsk{ID: 5}) // the group is stopped: its end is no news
 	end(second)
 	select {
-	case ev := <-w.d.inbox:
+	case ev := <-w.d.loop.Events():
 		t.Errorf("%+v after the check was dropped", ev)
-	case <-time.After(endPause + 200*time.Millisecond):
+	case <-time.After(monitors.EndPause + 200*time.Millisecond):
 	}
 }
 
@@ -196,8 +194,10 @@ func TestPIDFileThatHangs(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = disk.Close() }()
-	w := newWorker(t, monitor.Check{Kind: monitor.PID, Target: file})
-	w.d.watched[0].Timeout = 200 * time.Millisecond
+	w := newWorker(t)
+	rule := monitor.DefaultRule()
+	rule.Timeout = 200 * time.Millisecond
+	w.d.monitors.Add(cluster.Monitor{Rule: rule}, monitor.Check{Kind: monitor.PID, Target: file})
 	for id := uint64(1); id < 3; id++ {
 		w.do(cluster.Ask{Monitor: 0, ID: id})
 		if a, ok := w.event().(cluster.Answered); !ok || a.ID != id || a.Answer != monitor.Late && a.Answer != monitor.Stalled {
@@ -237,14 +237,14 @@ esac
 	w.write("haresources", "node1 192.0.2.7 Rsc::a\n", 0o644)
 	w.finish()
 	w.d = w.prepare(options{})
-	w.d.ledger = *scripts.NewLedger(reload.Lines(w.d.conf), cluster.Saved{}, nil)
 	if err := w.d.startScripts(); err != nil {
 		t.Fatal(err)
 	}
+	w.d.resources.OpenLedger(cluster.Saved{})
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	watched := func() bool { return w.d.addresses.Restore(ended, 0, nil) != nil } // Only an attempt to restore it can fail.
-	w.d.addresses.Begin(0, w.d.groups[0])
+	watched := func() bool { return w.d.resources.Addresses.Restore(ended, 0, nil) != nil } // Only an attempt to restore it can fail.
+	w.d.resources.Addresses.Begin(0, w.d.groups[0])
 	if !watched() {
 		t.Fatal("the address of a running group is not watched")
 	}
@@ -275,8 +275,8 @@ func TestCleanupRequest(t *testing.T) {
 		answered <- err
 	}()
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
-		n.d.call(func() {
-			for id := range n.d.cleanups { // whoever answers it
+		n.d.loop.Call(func() {
+			for id := range n.d.requests.cleanups { // whoever answers it
 				n.d.perform([]cluster.Action{cluster.CleanupDone{ID: id}})
 			}
 		})

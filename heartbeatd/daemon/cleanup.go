@@ -13,13 +13,13 @@ func (d *Daemon) cleanup(ctx context.Context, args []string) (any, error) {
 	if len(args) > 1 {
 		return nil, errors.New("usage: cleanup [RESOURCE]")
 	}
-	ev := cluster.Cleanup{ID: d.questions.Add(1)}
+	ev := cluster.Cleanup{ID: d.requests.ids.Add(1)}
 	if len(args) > 0 {
 		ev.Resource = args[0]
 	} else {
-		d.spawn(d.fencer.Forgive)
-		d.fencer.Recheck()
-		d.spawn(d.forgiveBucket)
+		d.loop.Go(d.fencing.Devices().Forgive)
+		d.fencing.Devices().Recheck()
+		d.loop.Go(d.tiebreaker.RetestBucket)
 	}
-	return d.cleanups.ask(ctx, d, ev.ID, func() { d.step(ev) })
+	return d.requests.cleanups.Request(ctx, d.loop, ev.ID, func() { d.step(ev) })
 }

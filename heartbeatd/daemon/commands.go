@@ -32,7 +32,7 @@ func (d *Daemon) commandsDir() string {
 	if hasLinks(own) {
 		return own
 	}
-	if d.opt.restart && d.logDirs.Check(d.paths.State) != nil {
+	if d.opt.restart && d.launcher.CheckDir(d.paths.State) != nil {
 		return shareDir
 	}
 	if err := linkCommands(own); err != nil {

@@ -49,24 +49,24 @@ type MediumStatus struct {
 //	files             the files in use, by name
 //	takegroup, givegroup KEY MARK CALLER   as ResourceManager, see byhand.go
 //	fences            what hb_check --fence has noted of the STONITH devices is read
-//	fence-drill ACTION NODE   for hb drill --fence, see fence.go
-//	watchdog-drill ACTION     for hb drill --watchdog, see watchdogdrill.go
+//	fence-drill ACTION NODE   for hb drill --fence, see package fencing
+//	watchdog-drill ACTION     for hb drill --watchdog, see package guard
 //	off NODE [force]  as hb_takeover --off
 //	bucket            the record of an unsafe store is read, which hb_check has written
 //	cleanup [RESOURCE]   as hb_cleanup, see cleanup.go
 //	maintain on [REASON...]|off   as hb_maint, see maintain.go
 //	link reset [LINK]    as hb_link, see links.go
-//	backup GROUP ACTION  as hb backup, see backups.go
+//	backup GROUP ACTION  as hb backup, see package backups
 func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []string) (any, error) {
 	switch verb {
 	case "media":
 		out := []MediumStatus{}
-		for _, m := range d.media { // fixed before the socket opens
+		for _, m := range d.links.Media() { // fixed before the socket opens
 			out = append(out, MediumStatus{m.Kind(), m.Link(), m.Stats()})
 		}
 		return public(d.secrets, out), nil
 	case "clients":
-		return public(d.secrets, append([]respawn.State{}, d.respawn.States()...)), nil
+		return public(d.secrets, append([]respawn.State{}, d.clients.Supervisor().States()...)), nil
 	}
 	if p.UID != 0 {
 		return nil, errors.New("only root may run this command")
@@ -75,18 +75,22 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 	case "takegroup", "givegroup":
 		return d.byHand(ctx, p, verb, args)
 	case "fences":
-		d.fencer.Reread()
-		d.fencer.Relist()
-		d.reportFencing()
+		d.fencing.Devices().Reread()
+		d.fencing.Devices().Relist()
+		d.fencing.Report()
 		return nil, nil
 	case "fence-drill":
-		return d.fenceDrill(ctx, args)
+		return d.fencing.HandleDrill(ctx, args)
 	case "watchdog-drill":
-		return d.watchdogDrill(ctx, args)
+		return d.watchdog.HandleDrill(ctx, args)
 	case "bucket":
-		return nil, d.rereadBucket(ctx)
+		return nil, d.tiebreaker.RereadBucket(ctx)
 	case "backup":
-		return d.backupRequest(ctx, args)
+		v, err := d.freshView(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return d.backups.Handle(ctx, v, args)
 	case "cleanup":
 		return d.cleanup(ctx, args)
 	case "maintain":
@@ -112,10 +116,10 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 			return nil, fmt.Errorf("usage: %s [all|foreign|local|failback]", verb)
 		}
 		if verb == "standby" {
-			d.post(cluster.Standby{Class: c})
+			d.loop.Post(cluster.Standby{Class: c})
 		} else {
 			m := message.New("t", "hb_takeover", "rsc_hold", class)
-			d.post(cluster.FromScript{Frame: m.AppendText(nil, nil, false)})
+			d.loop.Post(cluster.FromScript{Frame: m.AppendText(nil, nil, false)})
 		}
 		return nil, nil
 	case "move":
@@ -128,22 +132,22 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		return nil, d.declareOff(ctx, args[0], force)
 	case "refresh":
 		d.mirrors.Refresh(ctx)
-		return nil, d.command(ctx, func() error { return nil }) // The loop takes the new state before the next request.
+		return nil, d.loop.Do(ctx, func() error { return nil }) // The loop takes the new state before the next request.
 	case "obstacles":
-		return public(d.secrets, d.obstacles(ctx)), nil
+		return public(d.secrets, d.monitors.Obstacles(ctx)), nil
 	case "yield-drill":
-		d.drills.watch.Load().Yield(ctx, p.PID)
+		d.drills.Schedule().Yield(ctx, p.PID)
 		return nil, nil
 	case "read-drills":
-		d.drills.watch.Load().Refresh(ctx)
-		return nil, d.command(ctx, func() error { return nil })
+		d.drills.Schedule().Refresh(ctx)
+		return nil, d.loop.Do(ctx, func() error { return nil })
 	case "plan":
 		return d.previewReload(args)
 	case "files":
-		return d.source.Load().texts(), nil
+		return d.inUse.source.Load().texts(), nil
 	case "reload":
 		err := d.reloadNow()
-		return reloadReply{OK: true, Restarts: d.reloadAccepted.Load()}, err
+		return reloadReply{OK: true, Restarts: d.inUse.reloadAccepted.Load()}, err
 	}
 	return nil, fmt.Errorf("unknown request %q", verb)
 }

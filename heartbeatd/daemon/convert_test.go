@@ -12,8 +12,9 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
+	"example.org/classicha.git/heartbeatd/daemon/internal/links"
+	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
 	"example.org/classicha.git/heartbeatd/media"
-	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -76,7 +77,7 @@ func TestMediumSpec(t *testing.T) {
 	c := parse(t, "udpport 700\nbaud 38400\nbcast eth0\nucast eth1 10.0.0.2\nmcast eth2 225.0.0.1 695 2 1\nserial /dev/ttyS1\nping 10.0.0.254\nping_group gw 10.0.0.1 10.0.0.2\n", "")
 	var got []string
 	for _, m := range c.HA.Media {
-		s := mediumSpec(m, nil)
+		s := links.MediumSpec(m, nil)
 		got = append(got, strings.Join([]string{s.Kind, s.Interface, s.Address, s.TTY, s.Name, strings.Join(s.Hosts, "+")}, ","))
 		switch s.Kind {
 		case media.KindBcast, media.KindUcast:
@@ -120,11 +121,11 @@ func TestChildEnv(t *testing.T) {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
 	}
-	if got := strings.Join(modeEnv(c, "active"), " "); got != "HA_OSTATUS=active HA_NICEFAILBACK=yes" {
+	if got := strings.Join(resources.ModeEnv(c, "active"), " "); got != "HA_OSTATUS=active HA_NICEFAILBACK=yes" {
 		t.Errorf("mode: %s", got)
 	}
 	c.HA.AutoFailback = config.FailbackLegacy
-	if got := strings.Join(modeEnv(c, "up"), " "); got != "HA_OSTATUS=up" {
+	if got := strings.Join(resources.ModeEnv(c, "up"), " "); got != "HA_OSTATUS=up" {
 		t.Errorf("legacy mode: %s", got)
 	}
 }
@@ -163,15 +164,5 @@ func TestStatusLine(t *testing.T) {
 	v.Stable, v.Warnings = false, []string{"node node2 is dead", "x"}
 	if got := statusLine(&v); got != "node1 is active, holds all resources (in transition); WARNING: node node2 is dead and 1 more" {
 		t.Errorf("got %q", got)
-	}
-}
-
-func TestStringFields(t *testing.T) {
-	m := message.New("t", "status", "st", "dead")
-	m.SetBin("srcuuid", []byte("0123456789abcdef"))
-	m.Add("st", "up")
-	want := [][2]string{{"t", "status"}, {"st", "dead"}, {"st", "up"}}
-	if got := stringFields(m); !reflect.DeepEqual(got, want) {
-		t.Errorf("got %v, want %v", got, want)
 	}
 }

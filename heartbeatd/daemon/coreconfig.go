@@ -7,12 +7,11 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/internal/tiebreaker"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/monitor"
-	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/emergency"
 )
@@ -31,7 +30,7 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 		Settings: extOf(c).Shared(), Fencing: len(ha.Stonith) > 0, FenceDelay: extOf(c).StonithDelay, Pid: pid,
 		Alerts: len(extOf(c).Alerts) > 0, Secrets: c.Secrets(),
 	}
-	cc.Quorum = quorumRules(&c.Ext.Quorum)
+	cc.Quorum = tiebreaker.Rules(&c.Ext.Quorum)
 	switch ha.AutoFailback {
 	case config.FailbackOn:
 		cc.AutoFailback = cluster.FailbackOn
@@ -106,7 +105,7 @@ func concurrentJobs(c *config.Config) int {
 func (d *Daemon) reportDependencies() {
 	if list := slices.DeleteFunc(d.conf.Dependencies(), config.Dependency.Guessed); len(list) > 0 && extOf(d.conf).PerGroup {
 		first, second := d.conf.Resources.Groups[list[0].Group], d.conf.Resources.Groups[list[0].Other]
-		d.post(cluster.HostTroubles{Source: "dependencies", List: []cluster.Trouble{{Kind: "groups_dependent", Subject: first.Key,
+		d.loop.Post(cluster.HostTroubles{Source: "dependencies", List: []cluster.Trouble{{Kind: "groups_dependent", Subject: first.Key,
 			Text: fmt.Sprintf("group %s and group %s fail over separately, but %s (merge their lines in haresources)", first.Label(), second.Label(), list[0].Reason)}}})
 	}
 }
@@ -117,18 +116,6 @@ func CoreConfig(c *config.Config) cluster.Config { return coreConfig(c, options{
 func groupNames(c *config.Config) cluster.GroupNames {
 	core := CoreConfig(c)
 	return core.GroupNames()
-}
-
-func quorumRules(q *config.QuorumLines) cluster.Quorum {
-	switch {
-	case q.Policy == quorum.Ignore:
-		return cluster.Quorum{}
-	case q.Witness == "":
-		return cluster.Quorum{Policy: q.Policy, Time: q.Time}
-	case q.HasBucket():
-		return cluster.Quorum{Policy: q.Policy, Time: q.Time, Witness: q.WitnessAddr(), Poll: bucket.Poll}
-	}
-	return cluster.Quorum{Policy: q.Policy, Time: q.Time, Witness: strings.ToLower(q.WitnessAddr())}
 }
 
 // ways tells the core how each link works, for its advice.

@@ -1,10 +1,13 @@
 package daemon
 
 import (
+	"path/filepath"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/fencer"
 	"example.org/classicha.git/internal/writer"
 )
 
@@ -14,8 +17,8 @@ const repeatErrorsEvery = 10 * time.Minute
 // watchDirectories reports a state or run directory that cannot be written, before a failover needs it.
 func (d *Daemon) watchDirectories() {
 	for _, dir := range []string{d.paths.State, d.paths.Run} {
-		d.spawn(func() {
-			writer.Watch(d.ctx, dir, func(err error) { d.directoryTried(dir, err) })
+		d.loop.Go(func() {
+			writer.Watch(d.loop.Context(), dir, func(err error) { d.directoryTried(dir, err) })
 		})
 	}
 }
@@ -35,12 +38,22 @@ func (d *Daemon) directoryTried(dir string, err error) {
 	if err == nil {
 		d.log.Infof("%s is writable again", dir)
 		d.reserveState()
-		d.call(d.reopenEndpoints)
+		d.loop.Call(d.reopenEndpoints)
 	} else {
 		cause, remedy := state.Unwritable(err)
 		text := d.conf.HA.Node + " cannot write to " + dir + ": " + cause + "; " + remedy
 		d.log.Warnf("%s", text)
 		report.List = []cluster.Trouble{{Kind: "state_unwritable", Subject: dir, Text: text}}
 	}
-	d.post(report)
+	d.loop.Post(report)
+}
+
+// reserveState preallocates the state files, so that they can be written when the disk has filled up.
+func (d *Daemon) reserveState() {
+	p := d.paths
+	writer.Reserve(
+		state.SmallFile(p.mind()), state.SmallFile(p.lines()), state.SmallFile(p.peers()), p.counter(),
+		state.JSONFile(p.left()), state.JSONFile(p.promises()), state.JSONFile(p.maintenance()),
+		state.JSONFile(filepath.Join(p.State, fencer.FileName)), resources.SizedLedger(p.running(), len(d.groups)),
+	)
 }

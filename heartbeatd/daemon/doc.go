@@ -6,6 +6,10 @@
 //	loop: take everything that waits, Step each, carry the actions out in order
 //	actions ──► media, resource.Runner, clientapi, log, watchdog, exec
 //
+// Each subject is a component below internal/ that owns its state and cannot see
+// the Daemon. components.go gives them their dependencies, and perform (actions.go)
+// shows which one carries out which action.
+//
 // Order of a start (run.go, start.go): read and check the configuration, detach,
 // real-time priority and locked memory, pid file, generation on the disk, FIFO,
 // media, then the loop. The process that was called by the user waits until all of

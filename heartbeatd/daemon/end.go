@@ -21,7 +21,7 @@ const (
 	exitCancel
 	// exitEndpoints stops accepting requests and notifications.
 	exitEndpoints
-	// exitWorkers waits for the goroutines of spawn, which may use everything that later stages close.
+	// exitWorkers waits for the goroutines of Loop.Go, which may use everything that later stages close.
 	exitWorkers
 	// exitServices ends the monitors and the announcements of virtual IPs.
 	exitServices
@@ -63,11 +63,8 @@ func (d *Daemon) finish() {
 
 // registerOwnCleanup registers the steps that every daemon needs, however early its start fails.
 func (d *Daemon) registerOwnCleanup() {
-	d.onExit(exitCancel, "context", func() {
-		close(d.done)
-		d.stop()
-	})
-	d.onExit(exitWorkers, "workers", d.wg.Wait)
+	d.onExit(exitCancel, "context", d.loop.Stop)
+	d.onExit(exitWorkers, "workers", d.loop.Wait)
 	d.onExit(exitFiles, "state files", func() { writer.Settle(hlogFlush) })
 	d.onExit(exitMaintenance, "maintenance", d.saveGroupsLeftRunning)
 }

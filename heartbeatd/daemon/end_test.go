@@ -36,7 +36,7 @@ func TestPartsAreClosedInOrder(t *testing.T) {
 	n.write("haext.cf", "alert /bin/true\n", 0o644)
 	n.boot(options{})
 	n.d.log.SetDebug(2)
-	n.d.call(n.d.beginStop)
+	n.d.loop.Call(n.d.beginStop)
 	n.halt()
 
 	want := []string{
@@ -55,7 +55,7 @@ func TestFailedStartClosesOnlyWhatItOpened(t *testing.T) {
 	d := n.prepare(options{})
 	d.log.SetDebug(2)
 	broken := errors.New("the medium is broken")
-	d.newMedium = func(media.Spec) (media.Medium, error) { return nil, broken }
+	d.links.NewMedium = func(media.Spec) (media.Medium, error) { return nil, broken }
 	if err := d.start(rt.Status{}); !errors.Is(err, broken) {
 		t.Errorf("the start returned %v, want the error of the medium", err)
 	}

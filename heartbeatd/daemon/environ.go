@@ -13,12 +13,3 @@ func childEnv(c *config.Config, p Paths) []string {
 	}
 	return env
 }
-
-// modeEnv is added for scripts that ask in which mode they run.
-func modeEnv(c *config.Config, status string) []string {
-	env := []string{"HA_OSTATUS=" + status}
-	if c.HA.AutoFailback != config.FailbackLegacy {
-		env = append(env, "HA_NICEFAILBACK=yes")
-	}
-	return env
-}

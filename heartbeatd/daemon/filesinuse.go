@@ -21,26 +21,26 @@ func (p Paths) filesInUse() string { return filepath.Join(p.Run, "files-in-use")
 const provenAfter = time.Minute
 
 func (d *Daemon) keepFilesInUse() {
-	if d.restarts.systemd == "" {
+	if !d.restarts.Supervised() {
 		return
 	}
-	remove := func() { d.discard(state.JSONFile(d.paths.filesInUse())) }
+	remove := func() { d.files.Remove(state.JSONFile(d.paths.filesInUse())) }
 	d.onExit(exitEndpoints, "copy of the configuration", remove)
 	if d.opt.crashed == nil {
 		d.saveFilesInUse()
 		return
 	}
 	remove()
-	d.spawn(func() {
-		if pace.Sleep(d.ctx, provenAfter) {
+	d.loop.Go(func() {
+		if pace.Sleep(d.loop.Context(), provenAfter) {
 			d.saveFilesInUse()
 		}
 	})
 }
 
 func (d *Daemon) saveFilesInUse() {
-	if s := d.source.Load(); d.restarts.systemd != "" {
-		d.keep(d.paths.filesInUse(), "the copy of the configuration", configSource{Files: s.Files, Stamps: s.Stamps, Hostname: s.Hostname})
+	if s := d.inUse.source.Load(); d.restarts.Supervised() {
+		d.files.SaveJSON(d.paths.filesInUse(), "the copy of the configuration", configSource{Files: s.Files, Stamps: s.Stamps, Hostname: s.Hostname})
 	}
 }
 

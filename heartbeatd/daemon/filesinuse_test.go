@@ -3,7 +3,9 @@ package daemon
 import (
 	"os"
 	"testing"
+	"time"
 
+	"example.org/classicha.git/heartbeatd/daemon/internal/guard"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 )
 
@@ -14,7 +16,7 @@ func TestCrashDoesNotApplyAnEdit(t *testing.T) {
 	if err := os.MkdirAll(n.paths.Run, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	d.restarts.systemd = "/nonexistent"
+	d.restarts = guard.NewAutoRestart("/nonexistent", n.paths.restartMarker(), time.Second, nil)
 	d.keepFilesInUse()
 	n.rewrite("haresources", func(string) string { return "node1 Typo\n" })
 	n.until("the copy is written", func() bool { return readFilesInUse(n.paths) != nil })

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/daemon/alert"
+	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -35,6 +36,14 @@ type handover struct {
 	Unsaved    []writer.Request
 	Abandoned  []resource.HungCall
 	Outages    health.Outages
+}
+
+// incarnation returns nil if there is no handover.
+func (h *handover) incarnation() *identity.Incarnation {
+	if h == nil {
+		return nil
+	}
+	return &identity.Incarnation{UUID: h.UUID, Generation: h.Generation}
 }
 
 // pack returns the environment for the exec. The memory file stays open through the exec.

@@ -2,40 +2,17 @@ package daemon
 
 import (
 	"context"
-	"fmt"
-	"os"
 	"os/exec"
 	"slices"
-	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/internal/pace"
+	"example.org/classicha.git/heartbeatd/daemon/internal/hostwatch"
 	"example.org/classicha.git/internal/sdnotify"
 )
 
 // DHCP clients and configuration management change the host name at any time. A running daemon keeps its name. A new one
 // never guesses which node it is, because a copy of a node could then join the cluster.
-
-const hostNameEvery = 3 * time.Second
-
-// watchHostName warns while a new daemon would not get the name of this node.
-func (d *Daemon) watchHostName(node string) {
-	var reported []cluster.Trouble
-	for pace.Sleep(d.ctx, pace.Aligned(hostNameEvery)) {
-		var list []cluster.Trouble
-		if host, _ := os.Hostname(); !strings.EqualFold(host, node) && !sysenv.Env(d.paths.Conf).NodeinfoUsed {
-			list = []cluster.Trouble{{Kind: "host_name_changed", Subject: node,
-				Text: fmt.Sprintf("the host name of %s has changed to %q, with which heartbeat would not start", node, host)}}
-		}
-		if !slices.Equal(list, reported) {
-			reported = list
-			d.post(cluster.HostTroubles{Source: "host name", List: list})
-		}
-	}
-}
 
 func isUnknownHost(c *config.Config) bool {
 	return c != nil && c.HA != nil && len(c.HA.Nodes) > 0 && !slices.Contains(c.HA.Nodes, c.HA.Node)
@@ -58,7 +35,7 @@ func awaitHostName(dir string) {
 	systemd.Send("READY=1\nSTATUS=Waiting for a host name that is in ha.cf")
 	defer systemd.Send("STATUS=")
 	for {
-		time.Sleep(hostNameEvery)
+		time.Sleep(hostwatch.HostNameEvery)
 		if l, _ := loadFor(dir, options{}); !isUnknownHost(l.Config) {
 			return
 		}

@@ -12,9 +12,9 @@ func (d *Daemon) resetLinks(ctx context.Context, args []string) (any, error) {
 	if len(args) == 0 || len(args) > 2 || args[0] != "reset" {
 		return nil, errors.New("usage: link reset [LINK]")
 	}
-	ev := cluster.ResetLinks{ID: d.questions.Add(1)}
+	ev := cluster.ResetLinks{ID: d.requests.ids.Add(1)}
 	if len(args) > 1 {
 		ev.Link = args[1]
 	}
-	return d.linkResets.ask(ctx, d, ev.ID, func() { d.step(ev) })
+	return d.requests.linkResets.Request(ctx, d.loop, ev.ID, func() { d.step(ev) })
 }

@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/daemon/internal/links"
 	"example.org/classicha.git/heartbeatd/internal/reload"
 )
 
@@ -26,7 +27,7 @@ func loadFor(dir string, o options) (loaded, config.Findings) {
 	env := sysenv.Env(dir)
 	if o.restart {
 		env.Late = config.LateDevice
-	} else if booting() {
+	} else if links.Booting() {
 		env.Late = config.LateNetwork
 	}
 	if o.handover != nil {

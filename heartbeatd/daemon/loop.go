@@ -1,9 +1,11 @@
 package daemon
 
 import (
+	"os"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -15,27 +17,32 @@ const (
 	// maxBatch bounds what is handled before timers get their turn, so that a flood of
 	// packets cannot silence us.
 	maxBatch = 512
-	// publishEvery is how often a changing View is copied for the status outputs.
-	publishEvery = 50 * time.Millisecond
 	// noProgress is the pause if the core wants a Tick again and again at once.
 	noProgress = time.Millisecond
 	idle       = time.Hour
 )
 
-// loop owns the core until it wants to end.
-func (d *Daemon) loop() *ending {
+// coreClock is the time as the core sees it.
+type coreClock struct {
+	now   time.Time // of the last Step
+	next  time.Time // what the core's Next said after it
+	timer *loop.Timer
+}
+
+// runLoop owns the core until it wants to end.
+func (d *Daemon) runLoop() *ending {
 	d.turn(nil) // the first Step sends the first packets
 	for d.ending == nil {
 		now := time.Now()
-		d.waker.set(now, d.patience(now))
+		d.clock.timer.Set(now, d.patience(now, d.status.Next()))
 		select {
-		case ev := <-d.inbox:
+		case ev := <-d.loop.Events():
 			d.turn(ev)
-		case f := <-d.calls:
+		case f := <-d.loop.Calls():
 			f()
 			d.turn(nil)
-		case <-d.waker.C:
-			d.waker.rang()
+		case <-d.clock.timer.C:
+			d.clock.timer.Fired()
 			d.turn(nil)
 		}
 	}
@@ -43,23 +50,21 @@ func (d *Daemon) loop() *ending {
 }
 
 // patience is how long there is nothing to do but wait for events.
-func (d *Daemon) patience(now time.Time) time.Duration {
+func (d *Daemon) patience(now, publishAt time.Time) time.Duration {
 	wait := idle
-	if next := d.next; !next.IsZero() {
-		if wait = next.Sub(now); wait < noProgress && !next.After(d.now) {
+	if next := d.clock.next; !next.IsZero() {
+		if wait = next.Sub(now); wait < noProgress && !next.After(d.clock.now) {
 			wait = noProgress
 		}
 	}
-	wait = min(wait, d.nextPublish().Sub(now))
-	if len(d.waitingRC) > 0 && !d.ledger.Busy() {
-		wait = min(wait, d.jobEndedAt.Add(firstAnswers).Sub(now))
-	}
-	return max(d.announcementWait(now, wait), 0)
+	wait = min(wait, publishAt.Sub(now))
+	wait = d.resources.LimitWait(now, wait)
+	return max(d.announcements.LimitWait(now, wait), 0)
 }
 
 // turn handles first (may be nil) and everything else that waits, then what is due.
 func (d *Daemon) turn(first cluster.Event) {
-	if next := d.next; !next.IsZero() && time.Since(next) > lateWake {
+	if next := d.clock.next; !next.IsZero() && time.Since(next) > lateWake {
 		// We were late. Packets that arrived meanwhile may still be in the sockets;
 		// silence is judged when they have been heard.
 		time.Sleep(readMoment)
@@ -72,15 +77,31 @@ func (d *Daemon) turn(first cluster.Event) {
 		d.sampleLoad(now)
 		d.perform(d.stepAt(now, cluster.Tick{}))
 	}
-	d.reportWatchdog()
-	d.reportWitnessName()
-	d.reportWitnessEncryption()
-	d.reconcileAnnouncements()
-	d.releaseRC()
+	d.report(d.watchdog.Check)
+	d.report(d.tiebreaker.CheckName)
+	d.report(d.tiebreaker.CheckEncryption)
+	if d.ending == nil {
+		d.announcements.Reconcile()
+	}
+	d.resources.ReleaseRC()
 	d.publish()
-	d.thawWithQuorum()
-	d.hurryPreparations()
-	d.superviseSelf()
+	d.resources.ThawWithQuorum(d.node)
+	d.resources.HurryPreparations(d.node)
+	d.updateRestarts()
+}
+
+// report gives the core the result of a component's check, if that has changed.
+func (d *Daemon) report(check func() (cluster.HostTroubles, bool)) {
+	if d.ending != nil {
+		return
+	}
+	if report, changed := check(); changed {
+		d.step(report)
+	}
+}
+
+func (d *Daemon) updateRestarts() {
+	d.restarts.Update(d.status.Load(), d.ending != nil || d.stopTimer != nil || d.resources.Paused())
 }
 
 // drain steps through everything that waits.
@@ -90,9 +111,9 @@ func (d *Daemon) drain() {
 			return
 		}
 		select {
-		case ev := <-d.inbox:
+		case ev := <-d.loop.Events():
 			d.step(ev)
-		case f := <-d.calls:
+		case f := <-d.loop.Calls():
 			f()
 		default:
 			return
@@ -105,31 +126,34 @@ func (d *Daemon) drain() {
 // takes effect. The Tick that follows has the true time.
 func (d *Daemon) step(ev cluster.Event) {
 	now := time.Now()
-	if next := d.next; !next.IsZero() && !now.Before(next) {
+	if next := d.clock.next; !next.IsZero() && !now.Before(next) {
 		now = next.Add(-time.Nanosecond)
 	}
 	switch ev := ev.(type) {
 	case cluster.Packet, cluster.PacketFrom, cluster.Load, cluster.ProofReport:
 	case cluster.JobDone:
-		d.jobEndedAt, d.dirty = now, true
-		d.ledger.End(now, ev, d.secrets.Output(wording.OneLine(ev.Reason)))
-		d.saveRunning()
+		d.status.Invalidate()
+		d.resources.JobEnded(now, ev, d.secrets.Output(wording.OneLine(ev.Reason)))
 	case cluster.Answered:
-		defer func() { d.dirty = d.dirty || !d.node.Routine() }()
+		defer func() {
+			if !d.node.Routine() {
+				d.status.Invalidate()
+			}
+		}()
 	default:
-		d.dirty = true
+		d.status.Invalidate()
 	}
 	d.perform(d.stepAt(now, cleanEvent(d.secrets, ev)))
 }
 
 // stepAt never lets the core's time run backwards.
 func (d *Daemon) stepAt(now time.Time, ev cluster.Event) []cluster.Action {
-	if now.Before(d.now) {
-		now = d.now
+	if now.Before(d.clock.now) {
+		now = d.clock.now
 	}
-	d.now = now
+	d.clock.now = now
 	actions := d.node.Step(now, ev)
-	d.next = d.node.Next()
+	d.clock.next = d.node.Next()
 	return actions
 }
 
@@ -137,23 +161,29 @@ func (d *Daemon) due(now time.Time) bool {
 	if d.ending != nil {
 		return false
 	}
-	if d.now.IsZero() {
+	if d.clock.now.IsZero() {
 		return true // nothing was stepped yet
 	}
-	return !d.next.IsZero() && !now.Before(d.next)
+	return !d.clock.next.IsZero() && !now.Before(d.clock.next)
 }
 
 // loadEvery bounds how often /proc/loadavg is read: the kernel counts anew every 5 s.
 const loadEvery = 5 * time.Second
 
+// loadAverage is /proc/loadavg.
+type loadAverage struct {
+	file   *os.File
+	readAt time.Time
+}
+
 // sampleLoad reads the load for the ld field just before something is sent.
 func (d *Daemon) sampleLoad(now time.Time) {
-	if d.loadFile == nil || now.Sub(d.loadAt) < loadEvery || d.now.IsZero() {
+	if d.load.file == nil || now.Sub(d.load.readAt) < loadEvery || d.clock.now.IsZero() {
 		return
 	}
-	d.loadAt = now
+	d.load.readAt = now
 	var buf [128]byte
-	n, _ := d.loadFile.ReadAt(buf[:], 0)
+	n, _ := d.load.file.ReadAt(buf[:], 0)
 	for n > 0 && buf[n-1] == '\n' {
 		n--
 	}

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -8,27 +9,28 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/clientapi"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/respawn"
-	"example.org/classicha.git/heartbeatd/internal/drbd"
+	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/hlog"
 )
 
 var loopKeys = &message.Keys{Current: 1, ByNum: map[int]message.Key{1: {Method: message.SHA1, Secret: []byte("x")}}}
 
-// bareLoop is a Daemon with a core and a log and nothing else: its loop is not started,
+// bareLoop is a Daemon without media and groups to manage: its loop is not started,
 // the test calls turn.
 func bareLoop(t *testing.T) (*Daemon, func() string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "log")
 	log := hlog.New(hlog.Options{Entity: "heartbeat"}, hlog.Config{LogFile: file, Facility: hlog.NoFacility})
 	t.Cleanup(log.Close)
-	d := &Daemon{mirrors: drbd.NewWatch(drbd.Options{}), log: log, paths: Paths{State: filepath.Dir(file)}, inbox: make(chan cluster.Event, inboxSize), calls: make(chan func(), callsSize), done: make(chan struct{})}
-	d.clients = clientapi.NewServer(clientapi.Options{Path: filepath.Join(filepath.Dir(file), "register")}, backend{d})
-	d.respawn = respawn.New(respawn.Options{Log: log}, nil)
-	t.Cleanup(func() { _ = d.clients.Close(); d.respawn.Stop(); d.wg.Wait() })
+	paths := newTestNode(t, nil, "node1").paths
+	l, _ := load(paths.Conf)
+	d := newDaemon(paths, options{noManage: true}, l, log)
+	if err := errors.Join(os.MkdirAll(paths.Run, 0o755), d.startScripts()); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = d.clients.API.Close(); d.finish() })
 	d.node = cluster.New(cluster.Config{Node: "node1", UUID: [16]byte{1}, Generation: 1, Nodes: []string{"node1", "node2"}, Links: []string{"eth0"},
 		Keepalive: time.Hour, Deadtime: 400 * time.Millisecond, Initdead: time.Hour, Deadping: time.Hour, MaxRexmitDelay: time.Second,
 		NoResources: true, Keys: loopKeys}, 1, cluster.Saved{})
@@ -80,14 +82,14 @@ func upAndSilent(t *testing.T, d *Daemon, log func() string) {
 func TestQueuedPacketsComeFirst(t *testing.T) {
 	d, log := bareLoop(t)
 	upAndSilent(t, d, log)
-	d.inbox <- cluster.Load{Text: "0.00"} // a Step with the deadline passed
-	d.inbox <- alive(4)
+	d.loop.Post(cluster.Load{Text: "0.00"}) // a Step with the deadline passed
+	d.loop.Post(alive(4))
 	d.turn(nil)
 	if text := log(); strings.Contains(text, "is dead") {
 		t.Errorf("node2 was declared dead although its heartbeat was there:\n%s", text)
 	}
-	if len(d.inbox) != 0 {
-		t.Errorf("%d events are left in the queue", len(d.inbox))
+	if len(d.loop.Events()) != 0 {
+		t.Errorf("%d events are left in the queue", len(d.loop.Events()))
 	}
 }
 
@@ -95,7 +97,7 @@ func TestQueuedPacketsComeFirst(t *testing.T) {
 func TestSilenceIsJudged(t *testing.T) {
 	d, log := bareLoop(t)
 	upAndSilent(t, d, log)
-	d.inbox <- cluster.Load{Text: "0.00"}
+	d.loop.Post(cluster.Load{Text: "0.00"})
 	d.turn(nil)
 	if text := log(); !strings.Contains(text, "node node2: is dead") && !strings.Contains(text, "was suspended") {
 		t.Errorf("nothing was said about the silence of node2:\n%s", text)
@@ -108,12 +110,12 @@ func TestTimeRunsForward(t *testing.T) {
 	upAndSilent(t, d, log)
 	var last time.Time
 	for range 5 {
-		d.inbox <- cluster.Load{Text: "0.00"}
+		d.loop.Post(cluster.Load{Text: "0.00"})
 		d.turn(nil)
-		if d.now.Before(last) {
-			t.Fatalf("stepped at %v after %v", d.now, last)
+		if d.clock.now.Before(last) {
+			t.Fatalf("stepped at %v after %v", d.clock.now, last)
 		}
-		last = d.now
+		last = d.clock.now
 	}
 }
 
@@ -121,12 +123,12 @@ func TestTimeRunsForward(t *testing.T) {
 func TestFloodDoesNotStarveTimers(t *testing.T) {
 	d, log := bareLoop(t)
 	upAndSilent(t, d, log)
-	for range inboxSize {
-		d.inbox <- cluster.Packet{Link: "eth0", Frame: []byte("noise")}
+	for range loop.MaxEvents {
+		d.loop.Post(cluster.Packet{Link: "eth0", Frame: []byte("noise")})
 	}
 	d.turn(nil)
-	if left := len(d.inbox); left != inboxSize-maxBatch {
-		t.Errorf("%d events are left, want %d: one batch was to be taken", left, inboxSize-maxBatch)
+	if left := len(d.loop.Events()); left != loop.MaxEvents-maxBatch {
+		t.Errorf("%d events are left, want %d: one batch was to be taken", left, loop.MaxEvents-maxBatch)
 	}
 	if text := log(); !strings.Contains(text, "node node2: is dead") && !strings.Contains(text, "was suspended") {
 		t.Errorf("the timer was not looked at:\n%s", text)
@@ -138,13 +140,13 @@ func TestPatience(t *testing.T) {
 	d, log := bareLoop(t)
 	upAndSilent(t, d, log)
 	now := time.Now()
-	d.dirty, d.verdicts.next = false, now.Add(time.Hour) // The periodic verdict could be due at any moment.
-	d.now = now                                          // as if a Tick had just been stepped and the deadline stayed
-	if got := d.patience(now); got != noProgress {
+	later := now.Add(time.Hour) // The periodic verdict could be due at any moment.
+	d.clock.now = now           // as if a Tick had just been stepped and the deadline stayed
+	if got := d.patience(now, later); got != noProgress {
 		t.Errorf("patience %v with an overdue deadline that a Step did not move, want %v", got, noProgress)
 	}
-	d.dirty, d.publishAt = true, now
-	if got := d.patience(now); got != 0 {
+	d.status.Invalidate()
+	if got := d.patience(now, d.status.Next()); got != 0 {
 		t.Errorf("patience %v with something to publish, want none", got)
 	}
 }

@@ -30,7 +30,7 @@ func (n *testNode) maintain(on bool, reason string) cluster.MaintainDone {
 // leave ends the daemon by a graceful stop in maintenance.
 func (n *testNode) leave() {
 	n.t.Helper()
-	n.d.post(cluster.Stop{})
+	n.d.loop.Post(cluster.Stop{})
 	if e := n.end(); e.code != 0 || e.left == nil {
 		n.t.Fatalf("%s ended with %+v, want 0 and what it left running; its log:\n%s", n.name, e, n.log())
 	}
@@ -162,7 +162,7 @@ func TestMaintenanceOutlivesTheDaemon(t *testing.T) {
 	if e.again == nil {
 		t.Fatalf("the reload ended with %+v", e)
 	}
-	if err := state.SaveHeld(a.paths.held(), d.heldBy(*e.again)); err != nil {
+	if err := state.SaveHeld(a.paths.held(), d.resources.Held(*e.again)); err != nil {
 		t.Fatal(err)
 	}
 	a.boot(options{restart: true, held: "local"})

@@ -16,7 +16,7 @@ func (d *Daemon) serveMetrics() {
 	if address == "" {
 		return
 	}
-	p := page.Page{Address: address, Server: httppage.Serve, Index: &page.Page{Text: d.statusPage()},
+	p := page.Page{Address: address, Server: httppage.Serve, Index: &page.Page{Text: d.status.Page(d.loop)},
 		Text: func(ctx context.Context) string {
 			v, err := d.freshView(ctx)
 			if err != nil {
@@ -31,5 +31,5 @@ func (d *Daemon) serveMetrics() {
 			}
 			d.log.Log(level, text)
 		}}
-	d.spawn(func() { p.Serve(d.ctx) })
+	d.loop.Go(func() { p.Serve(d.loop.Context()) })
 }

@@ -18,28 +18,16 @@ func TestFailedCheckRefreshesMirrors(t *testing.T) {
 	w := newWorker(t, monitor.Check{})
 	w.d.groups[0].Resources = append(w.d.groups[0].Resources, resource.ParseWord("drbddisk::r0"))
 	reports := make(chan cluster.Event) // The first reading does not end until the test takes it.
-	w.d.mirrors = drbd.NewWatch(drbd.Options{Conf: w.d.mirrorConf, Post: func(ev cluster.Event) { reports <- ev }, DisksChanged: func() {}})
-	w.d.spawn(func() { w.d.mirrors.Run(w.d.ctx) })
+	w.d.monitors.Mirrors = drbd.NewWatch(drbd.Options{Conf: w.d.inUse.mirrors, Post: func(ev cluster.Event) { reports <- ev }, DisksChanged: func() {}})
+	w.d.loop.Go(func() { w.d.monitors.Mirrors.Run(w.d.loop.Context()) })
 	w.do(cluster.Ask{ID: 1})
 	select {
 	case <-time.After(200 * time.Millisecond):
-	case ev := <-w.d.inbox:
+	case ev := <-w.d.loop.Events():
 		t.Errorf("%+v came before a look at the mirrors", ev)
 	}
 	<-reports
 	w.wantAnswer(cluster.Answered{ID: 1, Answer: monitor.Bad, Reason: "stopped"})
-}
-
-func TestDaemonSeesVirtualIPsWithoutAScript(t *testing.T) {
-	d := Daemon{mirrors: drbd.NewWatch(drbd.Options{})}
-	for word, want := range map[string]bool{
-		"drbddisk": false, "nginx": false,
-		"IPaddr2::127.0.0.1/8": true, "IPaddr2::192.0.2.213": false,
-	} {
-		if got := d.seenRunning(resource.ParseWord(word)); got != want {
-			t.Errorf("%s: got %v, want %v", word, got, want)
-		}
-	}
 }
 
 // The core promises a quick pause only once it knows of the promotion, so that must not wait for the slow poll of a standby.
@@ -53,7 +41,7 @@ func TestMirrorsAreWatchedCloselyAfterAStart(t *testing.T) {
 	t.Cleanup(func() { _ = drbdd.Close() })
 	defer time.AfterFunc(patience, func() { _ = drbdd.Close() }).Stop()
 	w := newWorker(t)
-	w.d.spawn(func() { w.d.mirrors.Run(w.d.ctx) })
+	w.d.loop.Go(func() { w.d.mirrors.Run(w.d.loop.Context()) })
 	w.do(cluster.Run{Job: 1, Kind: cluster.Acquire, Groups: []int{0}})
 	for readings := range 3 + int(patience/(5*time.Second)) { // The slow poll cannot make as many.
 		c, err := drbdd.Accept()

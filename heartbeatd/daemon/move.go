@@ -3,8 +3,10 @@ package daemon
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // moveGroup handles the request "move here|away GROUP". It returns when the switchover has begun.
@@ -20,7 +22,7 @@ func (d *Daemon) moveGroup(ctx context.Context, args []string) error {
 		return errors.New(d.secrets.Text(err.Error()))
 	}
 	ev := cluster.MoveGroup{Group: group, Here: args[0] == "here"}
-	return d.command(ctx, func() error {
+	return d.loop.Do(ctx, func() error {
 		defer d.step(ev)
 		if err := d.node.CheckMove(ev); err != nil {
 			return errors.New(d.secrets.Text(err.Error()))
@@ -29,16 +31,14 @@ func (d *Daemon) moveGroup(ctx context.Context, args []string) error {
 	})
 }
 
-// command runs an operator's request in the main loop, and returns its refusal.
-func (d *Daemon) command(ctx context.Context, request func() error) error {
-	refusal := make(chan error, 1)
-	d.call(func() { refusal <- request() })
-	select {
-	case err := <-refusal:
+// declareOff answers hb_takeover --off. It returns the reason for a refusal.
+func (d *Daemon) declareOff(ctx context.Context, node string, force bool) error {
+	return d.loop.Do(ctx, func() error {
+		err := d.node.CheckOff(node)
+		if loss := cluster.WorstLoss(d.node.View().Groups); err == nil && loss.Answer == arbiter.CertainLoss && !force {
+			return fmt.Errorf("refused: %s; start %s, or give them up with --force", loss.Text, node)
+		}
+		d.step(cluster.IsOff{Node: node})
 		return err
-	case <-d.done:
-		return errors.New("heartbeat is stopping")
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	})
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"go.uber.org/goleak"
+
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
@@ -19,8 +21,6 @@ import (
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/testkit"
-
-	"go.uber.org/goleak"
 )
 
 func TestMain(m *testing.M) {
@@ -105,7 +105,7 @@ func (n *testNode) prepare(o options) *Daemon {
 	}
 	log := hlog.New(hlog.Options{Entity: "heartbeat"}, logConfig(l.Config, nil))
 	d := newDaemon(n.paths, o, l, log)
-	d.newMedium = func(s media.Spec) (media.Medium, error) {
+	d.links.NewMedium = func(s media.Spec) (media.Medium, error) {
 		link := s.Interface + s.TTY + s.Name
 		if link == "" {
 			link = s.Hosts[0]
@@ -149,7 +149,7 @@ func (n *testNode) halt() {
 		return
 	}
 	d := n.d
-	d.call(func() { d.ending = &ending{code: -1} })
+	d.loop.Call(func() { d.ending = &ending{code: -1} })
 	n.end()
 }
 

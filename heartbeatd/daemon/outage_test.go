@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
+	"example.org/classicha.git/heartbeatd/daemon/internal/statusview"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
@@ -16,10 +18,10 @@ func TestOutageStaysCriticalThroughAReload(t *testing.T) {
 			Nodes: []cluster.NodeView{{Name: "a", Status: status}}, Groups: []cluster.GroupView{{Key: "db", State: group}}}
 	}
 	for before, want := range map[string]string{"stopped": health.Critical, "failed": health.Critical, "running": health.Warning} {
-		old := &Daemon{}
-		old.source.Store(&configSource{})
+		old := &Daemon{status: statusview.New(nil, nil), self: identity.New(identity.Deps{})}
+		old.inUse.source.Store(&configSource{})
 		for _, v := range []cluster.View{view("active", before, true, false), view("active", before, true, true)} {
-			old.verdicts.judge(&v)
+			old.status.Judge(&v)
 		}
 		packed, err := json.Marshal(old.handover(state.Held{}, true))
 		if err != nil {
@@ -29,8 +31,8 @@ func TestOutageStaysCriticalThroughAReload(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var next verdicts
-		next.resume(h)
+		next := statusview.New(nil, nil)
+		next.Resume(h.Outages)
 		for i, step := range []struct {
 			view cluster.View
 			want string
@@ -41,7 +43,7 @@ func TestOutageStaysCriticalThroughAReload(t *testing.T) {
 			{view("active", "running", true, false), health.OK},
 			{view("active", "stopped", false, false), health.Busy},
 		} {
-			if next.judge(&step.view); step.view.Health.Severity != step.want {
+			if next.Judge(&step.view); step.view.Health.Severity != step.want {
 				t.Errorf("%s before the reload, step %d: got %+v, want %s", before, i, step.view.Health, step.want)
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/testkit"
@@ -182,26 +181,8 @@ func TestCloneOfDaemonWithdraws(t *testing.T) {
 	for _, n := range nodes {
 		n.logged("a second machine uses the node name node1")
 	}
-	clone.d.post(cluster.Stop{})
+	clone.d.loop.Post(cluster.Stop{})
 	if e := clone.end(); e.code != 0 || clone.runs("a") || !nodes[0].runs("a") {
 		t.Errorf("the clone ended with %+v; its log:\n%s", e, clone.log())
-	}
-}
-
-func TestResourcesThatRunEverywhere(t *testing.T) {
-	for word, want := range map[string]bool{
-		"MailTo::root": true, "Delay::1": true, "SendArp::10.0.0.1/eth0": true, "portblock::tcp::80::block": true,
-		"OCF::heartbeat:MailTo::m": true, "Filesystem::/dev/drbd0::/srv::ocfs2": true, "OCF::Filesystem::f::fstype=gfs2": true,
-		"Filesystem::/dev/drbd0::/srv::ext4": false, "nfs": false, "OCF::nginx::Delay": false, "drbddisk::r0": false,
-	} {
-		if got := runsEverywhere(resource.ParseWord(word)); got != want {
-			t.Errorf("%s: got %v, want %v", word, got, want)
-		}
-	}
-	mirrors := []config.Mirror{{Name: "r0", Here: true, TwoPrimaries: true}, {Name: "r1", Here: true}}
-	for arg, want := range map[string]bool{"r0": true, "r0/1": true, "r1": false, "all": false, "r2": false} {
-		if got := dualPrimary(arg, mirrors); got != want {
-			t.Errorf("drbddisk::%s: got %v, want %v", arg, got, want)
-		}
 	}
 }

@@ -235,7 +235,7 @@ func TestHeldUpLoop(t *testing.T) {
 	t.Parallel()
 	a, b, _ := bootPair(t)
 	// The dead time is raised to 2.4 s after a start; on a busy machine node2 may stand still too and wait longer.
-	a.d.call(func() { time.Sleep(6 * time.Second) })
+	a.d.loop.Call(func() { time.Sleep(6 * time.Second) })
 	b.logged("node node1: is dead")
 	a.logged("this node was suspended")
 	if strings.Contains(a.log(), "node node2: is dead") {

@@ -34,8 +34,8 @@ func (d *Daemon) approve(next *config.Config, source *configSource) error {
 // previewReload answers the request "plan" with what a reload would do now. It changes nothing.
 func (d *Daemon) previewReload(args []string) (any, error) {
 	defer d.noteUnread() // The watcher skips that while the lock is held.
-	d.reloading.Lock()
-	defer d.reloading.Unlock()
+	d.inUse.reloading.Lock()
+	defer d.inUse.reloading.Unlock()
 	from := cmp.Or(strings.Join(args, " "), d.paths.Conf)
 	env := sysenv.Env(d.paths.Conf)
 	env.Late = config.LateDevice
@@ -44,7 +44,7 @@ func (d *Daemon) previewReload(args []string) (any, error) {
 		return plan.Preview{Refusal: found[i].Sentence()}, nil
 	}
 	steps, err := d.planChange(next.Config, next.source, from)
-	if err = cmp.Or(err, d.checkRequire(next.Ext), d.tryMedia(next.HA.Media)); err != nil {
+	if err = cmp.Or(err, d.checkRequire(next.Ext), d.links.Try(next.HA.Media)); err != nil {
 		return plan.Preview{Refusal: err.Error()}, nil //nolint:nilerr // The refusal is the answer.
 	}
 	return plan.Preview{Steps: steps}, nil
@@ -56,17 +56,17 @@ func (d *Daemon) planChange(next *config.Config, source *configSource, from stri
 	env := sysenv.CheckEnv(dir)
 	env.Mirrors = func() config.Mirrors { return sysenv.Mirrors(from) }
 	env.Locate = func(r config.Resource) error {
-		_, err := d.runner.Locate(resource.Resource{Word: r.Raw, Script: r.Script, Args: r.Args})
+		_, err := d.resources.Runner.Locate(resource.Resource{Word: r.Raw, Script: r.Script, Args: r.Args})
 		return err
 	}
 	host := audit.System(d.conf.HA.Node, dir, env.Mirrors)
 	host.Mounts = nil // What counts is what the files mount.
-	found, complete := reload.Machine{Env: env, LoadedMirrors: d.loadedMirrors(), Host: host}.Check(d.source.Load().files(dir), source.files(dir))
+	found, complete := reload.Machine{Env: env, LoadedMirrors: d.inUse.mirrors(), Host: host}.Check(d.inUse.source.Load().files(dir), source.files(dir))
 	if !complete {
 		d.log.Warnf("The devices, mount points and interfaces of the changed configuration were not checked, because something on this node hangs.")
 	}
 	old, model := reload.Model(d.conf, found[0]), reload.Model(next, found[1])
-	old.Keys = d.fileKeys.Load()
+	old.Keys = d.inUse.keys.Load()
 	if d.losesWitness(next) {
 		remedy := "check its address, and give it the new key first"
 		if next.Ext.Quorum.HasBucket() {
@@ -78,7 +78,7 @@ func (d *Daemon) planChange(next *config.Config, source *configSource, from stri
 	var p plan.Plan
 	for end := time.Now().Add(unheardWait); ; {
 		var now plan.State
-		if err := d.command(d.ctx, func() error { now = d.node.EditState(); return nil }); err != nil {
+		if err := d.loop.Do(d.loop.Context(), func() error { now = d.node.EditState(); return nil }); err != nil {
 			return nil, err
 		}
 		if p, err = plan.Change(old, model, now); !errors.Is(err, plan.ErrUnheard) || time.Now().After(end) {
@@ -95,7 +95,7 @@ func (d *Daemon) planChange(next *config.Config, source *configSource, from stri
 // losesWitness reports whether the witness answers with the present configuration, but not with the next one.
 func (d *Daemon) losesWitness(next *config.Config) bool {
 	old := *d.conf
-	old.Keys = d.fileKeys.Load()
+	old.Keys = d.inUse.keys.Load()
 	was, is := extOf(&old).Quorum, extOf(next).Quorum
 	same := was.Witness == is.Witness && was.Bucket == is.Bucket && old.HA.Cluster == next.HA.Cluster && (is.HasBucket() || reflect.DeepEqual(old.Keys, next.Keys))
 	return !same && was.Witness != "" && is.Witness != "" && !witness.Reached(next) && witness.Reached(&old)

@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/daemon/internal/links"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
 )
 
@@ -23,7 +24,7 @@ func precheck(dir string, names *resolve.Cache) (*config.Config, config.Findings
 	defer cancel()
 	env, unanswered := sysenv.Env(dir), false
 	env.Interface = nil // The daemon judges interfaces: only it knows which ones were renamed.
-	if booting() {
+	if links.Booting() {
 		env.Late = config.LateNetwork
 	}
 	env.Resolve = func(network, host string) (netip.Addr, error) {

@@ -19,7 +19,7 @@ import (
 func TestAFailedCheckDoesNotCountWhileTheFileSystemIsFull(t *testing.T) {
 	fs := sickfs.Ext4(t, t.TempDir())
 	w := newWorker(t, monitor.Check{Kind: monitor.Status})
-	w.d.proofs.host = evidence.New(proof.Plan{Groups: []proof.Group{{Mounts: []catalog.FS{{Dir: fs.Dir}}}}}, nil, nil, (*exec.Cmd).Start)
+	w.d.monitors.UseEvidence(evidence.New(proof.Plan{Groups: []proof.Group{{Mounts: []catalog.FS{{Dir: fs.Dir}}}}}, nil, nil, (*exec.Cmd).Start))
 	want := func(id uint64, answer monitor.Answer) {
 		t.Helper()
 		w.do(cluster.Ask{ID: id})
@@ -47,8 +47,8 @@ func TestACheckThatAnotherProgramAnswersDoesNotPass(t *testing.T) {
 	for proofs, want := range map[bool]monitor.Answer{false: monitor.Good, true: monitor.Bad} {
 		w := newWorker(t, monitor.Check{Kind: monitor.Program, Target: "/bin/true"})
 		w.d.conf.Ext = &config.Ext{Proofs: proofs}
-		w.d.proofs.host = evidence.New(proof.Plan{Groups: []proof.Group{{}}}, nil, failedUnit{}, nil)
-		w.d.view.Store(&cluster.View{Node: "node1", Groups: []cluster.GroupView{{Owner: "node1"}}})
+		w.d.monitors.UseEvidence(evidence.New(proof.Plan{Groups: []proof.Group{{}}}, nil, failedUnit{}, nil))
+		w.d.monitors.View = published(cluster.View{Node: "node1", Groups: []cluster.GroupView{{Owner: "node1"}}}).Load
 		w.do(cluster.Ask{ID: 1})
 		if got, _ := w.event().(cluster.Answered); got.Answer != want {
 			t.Errorf("got %+v, want %v", got, want)

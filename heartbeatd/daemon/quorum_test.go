@@ -121,7 +121,7 @@ func TestQuorumAfterAStop(t *testing.T) {
 	n.boot(options{})
 	n.until("no_quorum freeze", func() bool { v := n.view().Quorum; return v != nil && v.Policy == quorum.Freeze.String() })
 	n.rewrite("haext.cf", func(string) string { return "" })
-	n.d.post(cluster.Stop{})
+	n.d.loop.Post(cluster.Stop{})
 	n.end()
 	n.boot(options{})
 	if v := n.view().Quorum; v != nil {
@@ -140,15 +140,5 @@ func TestNoQuorumStopWithAWatchdogThatRefusesItsTimeout(t *testing.T) {
 		return slices.ContainsFunc(a.view().Troubles, func(t cluster.Trouble) bool {
 			return t.Kind == "watchdog_unguarded" && strings.Contains(t.Text, "refused its timeout")
 		})
-	})
-}
-
-func FuzzUnwritten(f *testing.F) {
-	f.Add("boot=1 true alone 0 2   ")
-	f.Add("boot=2 false both 2 a")
-	f.Fuzz(func(t *testing.T, note string) {
-		if u := parseUnwritten(note, "boot=1"); u != nil && !strings.HasPrefix(note, "boot=1 ") {
-			t.Errorf("%q is a note of another boot, but gives %+v", note, u)
-		}
 	})
 }

@@ -81,3 +81,10 @@ func cleanEvent(secrets *redact.Set, ev cluster.Event) cluster.Event {
 	}
 	return ev
 }
+
+// cleanOutput makes one short line without secrets of what a program or a server has sent.
+func (d *Daemon) cleanOutput(s string) string {
+	const longest = 300
+	s = strings.ReplaceAll(d.secrets.Output(wording.OneLine(s)), "|", "/")
+	return strings.ToValidUTF8(s[:min(len(s), longest)], "")
+}

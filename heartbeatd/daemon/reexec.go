@@ -32,19 +32,19 @@ const (
 // upgraded program and uses changed files; any other restart in place continues with what is running now.
 func (d *Daemon) execAgain(args []string, s cluster.Saved) int {
 	program, limit := ownImage, restartFinishLimit
-	if d.reloadAccepted.Load() {
+	if d.inUse.reloadAccepted.Load() {
 		program = executable()
 	}
-	if d.reloadAccepted.Load() || len(s.Groups) > 0 {
+	if d.inUse.reloadAccepted.Load() || len(s.Groups) > 0 {
 		limit = reloadFinishLimit
-		if d.quorum.Policy == quorum.Stop {
+		if d.tiebreaker.Settings().Policy == quorum.Stop {
 			// The peers' stop times run while this node confirms no heartbeat, and their stop begins after about twice this time.
-			limit = min(limit, (d.conf.HA.Deadtime+d.quorum.Time/2)/2)
+			limit = min(limit, (d.conf.HA.Deadtime+d.tiebreaker.Settings().Time/2)/2)
 		}
 	}
 	d.finishWithin(limit)
-	d.generation = max(d.generation, s.UsedGeneration)
-	held := d.heldBy(s)
+	d.self.Advance(s.UsedGeneration)
+	held := d.resources.Held(s)
 	if !isOwnImage(program) { // an earlier release knows only the file
 		if err := state.SaveHeld(d.paths.held(), held); err != nil {
 			d.log.Warnf("%v", err)
@@ -76,12 +76,12 @@ func (d *Daemon) exec(program string, argv []string, held state.Held) error {
 // handover collects the state for the next incarnation. Another program gets no configuration: an earlier release would
 // leak the descriptor, and with it keys and passwords, to every script.
 func (d *Daemon) handover(held state.Held, sameProgram bool) *handover {
-	h := &handover{PID: os.Getpid(), Generation: d.generation, UUID: d.uuid, Held: held, Unsaved: writer.Unsaved(), Outages: d.verdicts.history.Outages()}
-	if d.runner != nil {
-		h.Abandoned = d.runner.Abandoned()
+	h := &handover{PID: os.Getpid(), Generation: d.self.Current().Generation, UUID: d.self.Current().UUID, Held: held, Unsaved: writer.Unsaved(), Outages: d.status.Outages()}
+	if d.resources != nil {
+		h.Abandoned = d.resources.Runner.Abandoned()
 	}
 	h.Alerts = d.alerts.Unsent()
-	if h.Config = d.source.Load(); !sameProgram {
+	if h.Config = d.inUse.source.Load(); !sameProgram {
 		h.Config = &configSource{Hostname: h.Config.Hostname}
 	}
 	return h
@@ -98,7 +98,7 @@ func (d *Daemon) finishWithin(limit time.Duration) {
 	case <-finished:
 	case <-time.After(limit):
 		d.log.Warnf("the cleanup has not finished in %v: heartbeat restarts without waiting for it", limit)
-		d.respawn.Kill()
+		d.clients.Supervisor().Kill()
 	}
 }
 
@@ -110,7 +110,7 @@ func isOwnImage(program string) bool {
 
 // restartable returns why a restart in place would fail or be unsafe now.
 func (d *Daemon) restartable() error {
-	if !d.conf.HA.GenerationTime && !state.NextGenerationIsSafe(d.paths.generation(), d.generation) {
+	if !d.conf.HA.GenerationTime && !state.NextGenerationIsSafe(d.paths.generation(), d.self.Current().Generation) {
 		return fmt.Errorf("%s cannot be written, and no reserved generation is left; repair the file system first", d.paths.generation())
 	}
 	program := executable()
@@ -119,9 +119,9 @@ func (d *Daemon) restartable() error {
 	}
 	start := func(cmd *exec.Cmd) error {
 		cmd.Args[0] = "heartbeat"
-		return d.starter.Start(cmd)
+		return d.launcher.Program(cmd)
 	}
-	if err := proc.Run(d.ctx, proc.Command{Path: program, Args: []string{"-V"}, Timeout: tryProgramLimit, Start: start}).Failure(); err != nil {
+	if err := proc.Run(d.loop.Context(), proc.Command{Path: program, Args: []string{"-V"}, Timeout: tryProgramLimit, Start: start}).Failure(); err != nil {
 		return fmt.Errorf("the installed program %s does not run (%w); install it again", program, err)
 	}
 	return nil

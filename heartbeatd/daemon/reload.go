@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -16,28 +18,38 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/watch"
 	"example.org/classicha.git/heartbeatd/internal/reload"
-	"example.org/classicha.git/heartbeatd/internal/seal"
+	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/hlog"
 )
+
+// configInUse is the configuration as it was loaded, with which a reload compares the files. Any goroutine may use it.
+type configInUse struct {
+	source         atomic.Pointer[configSource] // what the next incarnation shall parse
+	keys           atomic.Pointer[message.Keys] // for the digests of the compared files, and for connection reports
+	mirrors        func() config.Mirrors        // It returns drbd.conf as it was at the start.
+	files          reload.Tracker
+	reloading      sync.Mutex // held by the reloader
+	reloadAccepted atomic.Bool
+}
 
 // reload reads again what has changed (SIGHUP, heartbeat-config 6): ha.cf, haresources
 // and haext.cf by a restart in place that keeps the resources, authkeys at once. Unlike
 // the original a broken file changes nothing: the findings are logged and the node goes on.
 func (d *Daemon) reload() {
-	d.spawn(func() { _ = d.reloadNow() }) // it logs a refusal
+	d.loop.Go(func() { _ = d.reloadNow() }) // it logs a refusal
 }
 
 // reloadNow runs outside of the loop. The error says why the reload was refused.
 func (d *Daemon) reloadNow() error {
-	d.reloading.Lock()
-	defer d.reloading.Unlock()
+	d.inUse.reloading.Lock()
+	defer d.inUse.reloading.Unlock()
 	d.log.Reopen()
-	if err := d.readTesting(); err != nil {
+	if err := d.links.ReadTestOptions(d.paths.testing()); err != nil {
 		d.log.Errorf("%v", err)
 	}
 	is := reload.ReadStamps(d.paths.Conf)
-	what := d.files.Seen(is) // As in Heartbeat, a new time stamp is enough for a reload.
-	d.seeEdits()
+	what := d.inUse.files.Seen(is) // As in Heartbeat, a new time stamp is enough for a reload.
+	d.inUse.seeEdits(d.paths.Conf)
 	switch {
 	case slices.ContainsFunc(what, func(name string) bool { return name != config.AuthkeysName }), reload.FactsChanged(d.paths.Conf, d.conf):
 	case len(what) == 0:
@@ -54,10 +66,10 @@ func (d *Daemon) reloadNow() error {
 		d.log.Errorf("The reload is refused, and heartbeat keeps its current configuration: %v", err)
 		return err
 	}
-	d.source.Store(source)
-	d.reloadAccepted.Store(true)
-	d.call(d.service.Reloading)
-	d.post(cluster.Reload{})
+	d.inUse.source.Store(source)
+	d.inUse.reloadAccepted.Store(true)
+	d.loop.Call(d.service.Reloading)
+	d.loop.Post(cluster.Reload{})
 	return nil
 }
 
@@ -69,7 +81,7 @@ func (d *Daemon) usable() (*configSource, error) {
 	next, found := load(d.paths.Conf)
 	lines, ok := config.StartLog(found)
 	if !ok { // A medium that is in use may lack its device now; only new media have to work.
-		if lenient, found := loadFor(d.paths.Conf, options{restart: true}); !found.Refused() && d.tryMedia(lenient.HA.Media) == nil {
+		if lenient, found := loadFor(d.paths.Conf, options{restart: true}); !found.Refused() && d.links.Try(lenient.HA.Media) == nil {
 			next, ok = lenient, true
 		}
 	}
@@ -78,7 +90,7 @@ func (d *Daemon) usable() (*configSource, error) {
 		lines = append(lines, config.LogLine{Level: "ERROR", Text: fmt.Sprintf("the name of this node changed from %s to %s: stop and start heartbeat instead", d.conf.HA.Node, next.HA.Node)})
 	}
 	if ok {
-		if err := cmp.Or(d.checkRequire(next.Ext), d.tryMedia(next.HA.Media)); err != nil {
+		if err := cmp.Or(d.checkRequire(next.Ext), d.links.Try(next.HA.Media)); err != nil {
 			ok = false
 			lines = append(lines, config.LogLine{Level: "ERROR", Text: err.Error()})
 		}
@@ -116,24 +128,18 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) error {
 		d.log.Errorf("Authentication reparsing error: heartbeat keeps its current keys.")
 		return errors.New(f.Name + " has errors; see the log")
 	}
-	next, source := *d.conf, d.source.Load().withKeys(f, is[config.AuthkeysName])
+	next, source := *d.conf, d.inUse.source.Load().withKeys(f, is[config.AuthkeysName])
 	next.Keys = keys
 	if err := d.approve(&next, source); err != nil {
 		return err
 	}
-	d.source.Store(source)
-	d.files.Loaded(is)
+	d.inUse.source.Store(source)
+	d.inUse.files.Loaded(is)
 	d.saveFilesInUse()
-	d.keyring.Store(seal.NewKeyring(keys))
-	d.post(cluster.NewKeys{Keys: keys})
-	d.fileKeys.Store(keys)
-	d.call(func() {
-		if d.keys = keys; d.witness != nil {
-			d.witness.SetKeys(keys)
-		} else if d.bucket != nil {
-			d.bucket.SetKeys(keys)
-		}
-	})
+	d.links.SetKeys(keys)
+	d.loop.Post(cluster.NewKeys{Keys: keys})
+	d.inUse.keys.Store(keys)
+	d.loop.Call(func() { d.tiebreaker.SetKeys(keys) })
 	return nil
 }
 
@@ -156,21 +162,21 @@ func (d *Daemon) watchConf() {
 // noteUnread keeps the warning of the status outputs up to date: which files are not as
 // they were when they were read. The time stamps in use change only in reloads.
 func (d *Daemon) noteUnread() {
-	if !d.reloading.TryLock() {
+	if !d.inUse.reloading.TryLock() {
 		return // a reload is just reading them
 	}
-	defer d.reloading.Unlock()
-	d.seeEdits()
-	d.call(func() { d.dirty = true })
+	defer d.inUse.reloading.Unlock()
+	d.inUse.seeEdits(d.paths.Conf)
+	d.loop.Call(d.status.Invalidate)
 }
 
 // seeEdits records which files await a reload. A file that differs only in its time stamp does not.
-func (d *Daemon) seeEdits() {
-	stamps, inUse := reload.ReadStamps(d.paths.Conf), d.source.Load()
-	for name, f := range proposedIn(d.paths.Conf, "").Files {
+func (c *configInUse) seeEdits(dir string) {
+	stamps, inUse := reload.ReadStamps(dir), c.source.Load()
+	for name, f := range proposedIn(dir, "").Files {
 		if old := inUse.Files[name]; f.Missing == old.Missing && f.Mode == old.Mode && bytes.Equal(f.Data, old.Data) {
 			stamps[name] = inUse.Stamps[name]
 		}
 	}
-	d.files.Seen(stamps)
+	c.files.Seen(stamps)
 }

@@ -117,7 +117,7 @@ func TestReloadWithAMediumThatCannotBeOpened(t *testing.T) {
 		t.Error("nothing is said of the medium that is not open")
 	}
 	hub.Refuse("10.9.9.9", false)
-	a.d.call(func() { a.d.dirty = true })
+	a.d.loop.Call(func() { a.d.status.Invalidate() })
 	a.until("open later", open)
 }
 

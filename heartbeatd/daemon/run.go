@@ -5,22 +5,25 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/resolve"
-	"example.org/classicha.git/internal/hlog"
-	"example.org/classicha.git/internal/sdnotify"
-
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
+	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/internal/fdwait"
+	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/redact"
+	"example.org/classicha.git/internal/sdnotify"
 	"example.org/classicha.git/internal/writer"
 )
 
@@ -227,4 +230,22 @@ func executable() string {
 		}
 	}
 	return "/proc/self/exe"
+}
+
+// reportUnstopped names the groups that a daemon which has just ended could not stop, and returns the exit code of -k.
+func reportUnstopped(p Paths, stderr io.Writer) int {
+	record, _ := resources.ReadLedger(p.running()) // without the file, no group was ever started
+	left := record.Unfinished
+	if len(left) == 0 {
+		return 0
+	}
+	for _, key := range slices.Sorted(maps.Keys(left)) {
+		why := "heartbeat exited before the stop scripts finished"
+		if stuck := left[key]; stuck != nil {
+			why = stuck.Reason
+		}
+		_, _ = fmt.Fprintf(stderr, "ERROR: group %s could not be stopped: %s\n", redact.Word(key), why)
+	}
+	_, _ = fmt.Fprintln(stderr, "ERROR: heartbeat has ended, but resources may still run here while another node takes over. Stop them by hand or power this node off.")
+	return exitUnstopped
 }

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"context"
 	"fmt"
 	"net"
 	"os"
@@ -14,6 +13,9 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
+	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
+	"example.org/classicha.git/heartbeatd/daemon/internal/tiebreaker"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
@@ -278,17 +280,17 @@ func TestTheEndDoesNotWaitForAFrozenDisk(t *testing.T) {
 	t.Parallel()
 	disk := sickfs.Ext4(t, t.TempDir())
 	var log strings.Builder
-	d := &Daemon{paths: Paths{State: disk.Dir}, inbox: make(chan cluster.Event, inboxSize), done: make(chan struct{})}
+	d := &Daemon{paths: Paths{State: disk.Dir}, loop: loop.New()}
 	d.log = hlog.New(hlog.Options{Entity: "heartbeat"}, hlog.Config{Stderr: &log, Facility: hlog.NoFacility})
-	d.often = hlog.NewLimiter(d.log, repeatErrorsEvery)
-	d.ctx, d.stop = context.WithCancel(t.Context())
+	d.files = statefile.New(d.loop, d.log, hlog.NewLimiter(d.log, repeatErrorsEvery))
+	d.tiebreaker = tiebreaker.New(tiebreaker.Deps{VoteFile: d.paths.mind(), Files: d.files})
 	d.registerOwnCleanup()
 	disk.Freeze()
 	defer writer.Settle(writer.Timeout)
 	defer disk.Thaw()
-	d.keepMind(cluster.KeepMind{})
-	d.storeCopies(nil)
-	d.storeCounter(1)
+	d.tiebreaker.SaveVote(cluster.KeepMind{})
+	d.files.SaveCopies(d.paths.copies(), nil)
+	d.files.SaveCounter(d.paths.counter(), 1)
 	d.finish()
 	d.log.Close()
 	if log.Len() > 0 {

@@ -16,13 +16,13 @@ import (
 func (d *Daemon) catchSignals() {
 	c := make(chan os.Signal, 16)
 	signal.Notify(c, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGINT, syscall.SIGPIPE)
-	d.spawn(func() {
+	d.loop.Go(func() {
 		defer signal.Stop(c)
 		for {
 			select {
 			case s := <-c:
 				d.signalled(s)
-			case <-d.done:
+			case <-d.loop.Done():
 				return
 			}
 		}
@@ -32,8 +32,8 @@ func (d *Daemon) catchSignals() {
 func (d *Daemon) signalled(s os.Signal) {
 	switch s {
 	case syscall.SIGTERM:
-		d.call(d.beginStop)
-		d.post(cluster.Stop{})
+		d.loop.Call(d.beginStop)
+		d.loop.Post(cluster.Stop{})
 	case syscall.SIGHUP:
 		d.reload()
 	case syscall.SIGUSR1:

@@ -2,42 +2,29 @@ package daemon
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
 	"os"
 	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/daemon/internal/scripts"
+	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
+	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
+	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
 	"example.org/classicha.git/heartbeatd/daemon/record"
-	"example.org/classicha.git/heartbeatd/daemon/respawn"
 	"example.org/classicha.git/heartbeatd/daemon/rt"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/nic"
-	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
-	"example.org/classicha.git/heartbeatd/internal/seal"
-	"example.org/classicha.git/heartbeatd/media"
-	"example.org/classicha.git/heartbeatd/monitor"
-	"example.org/classicha.git/heartbeatd/netaddr"
-	"example.org/classicha.git/heartbeatd/outdate"
-	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/heartbeatd/resource/addrscript"
-	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/proc"
-	"example.org/classicha.git/internal/sdnotify"
 	"example.org/classicha.git/internal/writer"
 )
 
@@ -137,36 +124,6 @@ func run(p Paths, o options, args []string) int {
 	return end.code
 }
 
-func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
-	d := &Daemon{
-		paths: p, opt: o, conf: l.Config, log: log, secrets: l.Secrets(), often: hlog.NewLimiter(log, repeatErrorsEvery),
-		inbox: make(chan cluster.Event, inboxSize), calls: make(chan func(), callsSize), done: make(chan struct{}),
-		answers: askers[string, cluster.Answer]{}, hands: askers[uint64, cluster.ByHandDone]{},
-		cleanups: askers[uint64, cluster.CleanupDone]{}, linkResets: askers[uint64, cluster.LinksReset]{}, newMedium: media.New,
-		maint:  maintenance{asked: askers[uint64, cluster.MaintainDone]{}},
-		mark:   strconv.FormatUint(rand.Uint64(), 36),
-		groups: scriptGroups(l.Config),
-		names:  groupNames(l.Config),
-	}
-	d.source.Store(l.source)
-	d.keyring.Store(seal.NewKeyring(l.Keys))
-	d.files.Loaded(l.stamps)
-	d.loadedMirrors = sync.OnceValue(func() config.Mirrors { return sysenv.Mirrors(p.Conf) })
-	d.ctx, d.stop = context.WithCancel(context.Background())
-	d.mirrors = d.newMirrorWatch()
-	d.registerOwnCleanup()
-	policy, err := emergency.Choose(extOf(l.Config).Emergency)
-	if err != nil {
-		log.Warnf("%v", err)
-	}
-	d.restarts.systemd = sdnotify.FromEnv()
-	d.emergency = &emergency.Actor{Policy: policy, Log: log, Flush: func() {
-		d.forbidRestart()
-		log.Flush(hlogFlush)
-	}}
-	return d
-}
-
 // start brings everything up but the loop. After an error finish cleans up.
 func (d *Daemon) start(sched rt.Status) error {
 	p, ha := d.paths, d.conf.HA
@@ -180,7 +137,7 @@ func (d *Daemon) start(sched rt.Status) error {
 		for _, r := range h.Unsaved {
 			writer.Keep(r)
 		}
-		d.verdicts.resume(h)
+		d.status.Resume(h.Outages)
 	}
 	d.reserveState()
 	d.record = record.Open(p.record(), ha.Node, d.log.Warnf)
@@ -195,93 +152,96 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err != nil {
 		return err
 	}
-	d.host = hostID(p)
-	core.FailedStay, core.Host, core.FindStrays = d.failedStay(), d.host, true
-	if err := d.tolerate(d.readTesting()); err != nil {
+	core.FailedStay, core.Host, core.FindStrays = d.failedStay(), identity.HostID(p.Run), true
+	if err := d.tolerate(d.links.ReadTestOptions(d.paths.testing())); err != nil {
 		return err
 	}
 	if ha.UseApphbd {
 		d.log.Warnf("use_apphbd is accepted but has no effect")
 	}
-	d.quorum = d.linesBefore()
-	d.startWatchdog()
+	d.tiebreaker.LoadSettings()
+	if ha.Watchdog != "" {
+		d.watchdog.Start()
+		d.onExit(exitWatchdog, "watchdog", func() { d.watchdog.Device().Close(d.restartsInPlace()) })
+	}
 	d.priorities(sched)
 	if err := d.startScripts(); err != nil {
 		return err
 	}
-	checks := make([]monitor.Check, len(d.conf.Monitors))
-	for i, m := range d.conf.Monitors {
-		checks[i] = m.Check
+	d.onExit(exitServices, "monitors", d.monitors.Close)
+	for i, m := range core.Monitors {
+		d.monitors.Add(m, d.conf.Monitors[i].Check)
 	}
-	d.watchServices(core.Monitors, checks)
 	core.Ways = ways(ha)
-	core.PeerAddrs = append(recall[[]netip.Addr](d, p.peerAddrs()), core.PeerAddrs...)
+	core.PeerAddrs = append(statefile.Load[[]netip.Addr](d.files, p.peerAddrs()), core.PeerAddrs...)
 	core.CanDecrypt = d.recallDecrypting()
-	if err := d.tolerate(d.startQuorum(&core)); err != nil {
+	d.onExit(exitTimers, "quorum confirmation", d.tiebreaker.Close)
+	if err := d.tolerate(d.tiebreaker.Start(&core)); err != nil {
 		return err
 	}
-	core.FixedWatchdog = d.watchdog.Fixed()
-	d.logWatchdogWait()
-	d.abortDrill()
+	core.FixedWatchdog = d.watchdog.Device().Fixed()
+	d.watchdog.LogExtraWait()
+	d.drills.Abort()
 	saved := d.saved(core)
-	if d.ledger = *scripts.NewLedger(reload.Lines(d.conf), saved, d.scripts.Leftovers); len(saved.Groups) > 0 {
-		d.saveRunning() // The lines may have changed.
-	}
-	core.ReadsAnnouncements = len(d.announcements) > 0
-	saved.Confirmed = d.lastConfirmed()
-	d.findFrozen(saved)
+	d.resources.OpenLedger(saved)
+	core.ReadsAnnouncements = d.announcements.Len() > 0
+	saved.Confirmed = d.tiebreaker.LoadConfirmed()
+	d.resources.FindFrozen(saved)
 	core.InPlace = d.opt.restart
 	d.node = cluster.New(core, rand.Uint64(), saved)
-	if d.loadFile, err = os.Open("/proc/loadavg"); err == nil {
-		d.onExit(exitTimers, "load average", func() { _ = d.loadFile.Close() })
+	if d.load.file, err = os.Open("/proc/loadavg"); err == nil {
+		d.onExit(exitTimers, "load average", func() { _ = d.load.file.Close() })
 	}
-	if d.waker, err = newWaker(); err != nil {
+	if d.clock.timer, err = loop.NewTimer(); err != nil {
 		return err
 	}
-	d.onExit(exitTimers, "loop timer", d.waker.close)
+	d.onExit(exitTimers, "loop timer", d.clock.timer.Close)
 	d.catchSignals()
-	d.trackConnections(core.Generation)
-	if err := d.openMedia(); err != nil {
+	d.links.TrackConnections(d.groups, core.Generation)
+	d.onExit(exitMedia, "media", d.links.Close)
+	if err := d.links.Open(); err != nil {
 		return err
 	}
 	if err := d.tolerate(d.openFIFO()); err != nil {
 		return err
 	}
+	host := d.newHostWatcher()
 	if !d.opt.noManage {
-		d.startBackups()
-		d.startProofs()
-		go d.watchHostName(d.conf.HA.Node)
-		go d.watchStopNote() // The daemon's end does not wait for it, since the state directory may hang.
+		d.backups.Start()
+		d.monitors.UseEvidence(d.proofs.Start(d.groups, d.monitors.Has, d.resources.Runner, d.launcher.Program))
+		go host.HostName(d.conf.HA.Node)
+		go host.Verbs() // The daemon's end does not wait for it, since the state directory may hang.
 	}
-	d.clients = newClients(d)
-	d.onExit(exitEndpoints, "client API", func() { _ = d.clients.Close() })
+	d.onExit(exitEndpoints, "client API", func() { _ = d.clients.API.Close() })
 	if err := d.tolerate(d.listenControl(ids)); err != nil {
 		return err
 	}
-	d.addresses.Start(d.startedGroups(saved))
-	d.spawn(func() { d.mirrors.Run(d.ctx) })
+	d.resources.WatchAddresses(saved)
+	d.loop.Go(func() { d.mirrors.Run(d.loop.Context()) })
 	if !d.opt.restart {
-		d.spawn(d.awaitNetwork)
+		d.loop.Go(func() { d.links.AwaitNetwork(p.Conf) })
 	}
 	d.watchConf()
-	go d.loadedMirrors() // The exit does not wait for a disk that hangs.
+	go d.inUse.mirrors() // The exit does not wait for a disk that hangs.
 	d.keepFilesInUse()
 	d.reportDependencies()
 	d.watchDirectories()
-	if d.fileKeys.Store(d.conf.Keys); len(ha.Nodes) > 1 && !d.opt.noManage {
-		d.spawn(d.watchFiles)
-		d.recallDrills()
-		d.watchDrills()
+	if d.inUse.keys.Store(d.conf.Keys); len(ha.Nodes) > 1 && !d.opt.noManage {
+		d.loop.Go(host.Files)
+		if !d.opt.restart { // A restart in place finds the results in the runtime directory, and must not wait for the disk.
+			d.drills.LoadResults()
+		}
+		d.drills.Start(func() bool { return host.VerbRuns("") })
 	}
 	if d.opt.handover != nil || d.opt.crashed != nil {
-		d.spawn(d.noteUnread)
+		d.loop.Go(d.noteUnread)
 	}
 	d.serveMetrics()
 	if ha.FencingConfigured() {
-		d.spawn(d.watchFencing)
+		d.loop.Go(d.fencing.Watch)
 	}
 	groups := slices.Clone(d.groups)
-	d.spawn(func() { d.prepareUnits(groups) })
+	d.loop.Go(func() { d.resources.PrepareUnits(groups) })
 	return nil
 }
 
@@ -294,7 +254,7 @@ func (d *Daemon) openFIFO() error {
 	if made {
 		d.log.Infof("Creating FIFO %s.", d.paths.fifo())
 	}
-	d.fifo, err = state.OpenFIFO(d.paths.fifo(), func(frame []byte) { d.post(cluster.FromScript{Frame: frame}) })
+	d.fifo, err = state.OpenFIFO(d.paths.fifo(), func(frame []byte) { d.loop.Post(cluster.FromScript{Frame: frame}) })
 	if err != nil {
 		return err
 	}
@@ -315,69 +275,10 @@ func (d *Daemon) priorities(sched rt.Status) {
 		if w != "" {
 			d.log.Warnf("%s", w)
 		}
-		d.starter.ResetOOM = w == ""
+		d.launcher.ResetOOM(w == "")
 	}
 	threads, _ := rt.Threads()
 	d.log.Debugf(1, "threads %v, %d KiB resident", threads, rt.Resident())
-}
-
-// startScripts makes what runs scripts, clients and announcements.
-func (d *Daemon) startScripts() error {
-	env, ext := append(childEnv(d.conf, d.paths), "HA_NOARCHBIN="+d.commandsDir()), extOf(d.conf)
-	o := resource.Options{
-		HaDir: d.paths.Conf, Node: d.conf.HA.Node, Env: env, FrozenDir: d.paths.frozen(),
-		Log: d.logScript, Debug: d.secrets.Writer(scriptOutput(d.conf.HA.Log.DebugFile)),
-		StartTimeout: ext.StartTimeout, StopTimeout: ext.StopTimeout, FenceTimeout: ext.StonithTime,
-		Emergency: d.emergency.Act, Start: d.startScript, Hung: d.callsHang, KillAfter: d.killAfter, BeforeRelease: d.closeConnections,
-	}
-	if n, err := strconv.Atoi(proc.Getenv(env, "HA_STOPRETRYMAX")); err == nil {
-		if o.StopRetryMax = n; n == 0 {
-			o.StopRetryMax = -1 // for ever, as anything below 1
-		}
-	}
-	ao := netaddr.Options{Refresh: ext.ARPRepeat, Log: d.log.Log}
-	ao.Refresh = cmp.Or(ao.Refresh, -1)
-	d.announcer = netaddr.NewAnnouncer(ao)
-	d.onExit(exitServices, "announcer", d.announcer.Close)
-	agent := &addrscript.Agent{Announcer: d.announcer, Log: func(script, instance, text string) {
-		d.log.Script(hlog.ScriptTag(script, instance, os.Getpid()), text)
-	}}
-	d.onExit(exitServices, "address scripts", agent.Close)
-	o.Addresses = agent
-	var err error
-	if d.runner, err = resource.New(o); err != nil {
-		return err
-	}
-	d.onExit(exitRunner, "script runner", func() { _ = d.runner.Close() })
-	if h := d.opt.handover; h != nil {
-		d.runner.Adopt(h.Abandoned...)
-	}
-	d.startAlerts(env)
-	d.startAnnouncements(env)
-	d.newFencer()
-	d.addresses = d.newAddressWatch()
-	d.scripts = scripts.Executor{Node: d.conf.HA.Node, Groups: d.groups, AtOnce: ext.GroupsAtOnce, Runner: d.runner,
-		Announcer: d.announcer, Addresses: d.addresses, Post: d.post, Log: d.logScript}
-	var clients []respawn.Client
-	for _, r := range d.conf.HA.Respawn {
-		if r.Builtin != "" {
-			d.wantDopd = d.wantDopd || r.Builtin == outdate.Client
-			d.log.Infof("%s is built in: \"%s\" is not started", r.Builtin, r.Command)
-			continue
-		}
-		c, err := respawn.NewClient(r.User, r.Command, r.Failfast)
-		if err != nil {
-			d.log.Errorf("client %s: %v", r.Command, err)
-			continue
-		}
-		clients = append(clients, c)
-	}
-	d.respawn = respawn.New(respawn.Options{
-		Log: d.log, ChildLog: func(pid int) respawn.Logger { return d.log.As("heartbeat", pid) },
-		Env: env, Start: d.starter.Start, Emergency: d.emergency.Act,
-	}, clients)
-	d.onExit(exitBegin, "respawn clients", d.stopClients)
-	return nil
 }
 
 // saved is what a run before this one left to us with an exec.
@@ -387,19 +288,19 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 	if !d.opt.restart {
 		_, _, _ = state.TakeHeld(d.paths.held()) // of a restart that did not succeed
 		if left == nil {
-			s = d.leftBehind()
+			s = d.resources.Recover()
 			s.Maintenance = maint
 			return s
 		}
 	}
 	h, ok := state.Held{}, true
 	if left != nil {
-		d.forgetStopped(left)
+		d.resources.ForgetStopped(left)
 		h = *left
 	} else if d.opt.handover != nil {
 		h = d.opt.handover.Held
 		if _, err := os.Lstat(d.paths.held()); err == nil {
-			d.discard(state.JSONFile(d.paths.held()))
+			d.files.Remove(state.JSONFile(d.paths.held()))
 		}
 	} else {
 		var err error
@@ -414,9 +315,9 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 				s.Groups = append(s.Groups, g.Key)
 			}
 		}
-		h = d.heldBy(s)
+		h = d.resources.Held(s)
 	}
-	s = d.resumeGroups(h)
+	s = d.resources.Inherit(h)
 	s.Maintenance = maint
 	if left != nil {
 		d.log.Infof("started in maintenance, holding %s resources as before the stop: %s", s.Held, strings.Join(s.Groups, " "))
@@ -424,9 +325,9 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 	}
 	d.log.Infof("restarted in place, holding %s resources: %s", s.Held, strings.Join(s.Groups, " "))
 	if maint.On() && len(s.Groups) == 0 { // what is on record was stopped since
-		d.maint.mu.Lock()
-		d.spawn(func() {
-			defer d.maint.mu.Unlock()
+		d.requests.maintaining.Lock()
+		d.loop.Go(func() {
+			defer d.requests.maintaining.Unlock()
 			if err := d.keepMaintenance(maint, s); err != nil {
 				d.log.Errorf("the list of groups that this node holds cannot be saved for the next start: %v", err)
 			}
@@ -447,7 +348,7 @@ func (d *Daemon) guardedLoop() *ending {
 			panic(r)
 		}
 	}()
-	return d.loop()
+	return d.runLoop()
 }
 
 // dumpConfig is -v.
@@ -457,4 +358,27 @@ func dumpConfig(log *hlog.Logger, c *config.Config) {
 			log.Infof("%s", line)
 		}
 	}
+}
+
+// identity adds what makes this incarnation unique.
+func (d *Daemon) identity(core cluster.Config) (cluster.Config, error) {
+	if err := d.tolerate(d.self.ChooseUUID(core.Node)); err != nil {
+		return core, err
+	}
+	d.onExit(exitBegin, "reserved generations", func() {
+		if !d.restartsInPlace() {
+			d.self.ReserveGenerations(0)
+		}
+	})
+	if err := d.self.ChooseGeneration(); err != nil {
+		return core, err
+	}
+	core.UUID, core.Generation = d.self.Current().UUID, d.self.Current().Generation
+	d.log.Infof("Heartbeat generation: %d", core.Generation)
+	core.Known = d.self.LoadPeers(core.Nodes)
+	core.Left = statefile.Load[[]cluster.LeftRunning](d.files, d.paths.left())
+	core.Copies = d.files.LoadCopies(d.paths.copies(), extOf(d.conf).TrackCopies)
+	core.StateCounter = statefile.Load[uint64](d.files, d.paths.counter().Path)
+	core.Promises = statefile.Load[map[string]cluster.Promise](d.files, d.paths.promises())
+	return core, nil
 }

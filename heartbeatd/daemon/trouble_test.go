@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
@@ -69,7 +70,7 @@ func TestFencing(t *testing.T) {
 		for _, typ := range types {
 			list = append(list, fence.Device{Type: typ, Outlets: []fence.Outlet{{Host: "node1"}}, Params: []fence.Param{{Name: "hostlist", Value: "node1"}}})
 		}
-		b.d.fencer.Use(list)
+		b.d.fencing.Devices().Use(list)
 	}
 	devices("fence_nothing")
 	a.runsOnly("a", "a2")
@@ -152,11 +153,11 @@ func TestPeersAreRemembered(t *testing.T) {
 	a, b, _ := bootPair(t)
 	gen := b.view().Generation
 	a.until("the generation of node2 in the file", func() bool { return state.ReadPeers(a.paths.peers())["node2"] == gen })
-	var m memory
-	if known := m.load(a.paths.peers(), []string{"node1", "node2"}); known["node2"] != gen || len(known) != 1 {
+	next := identity.Deps{PeersFile: a.paths.peers()}
+	if known := identity.New(next).LoadPeers([]string{"node1", "node2"}); known["node2"] != gen || len(known) != 1 {
 		t.Errorf("the next run would know %v", known)
 	}
-	if known := m.load(a.paths.peers(), []string{"node1"}); len(known) != 0 {
+	if known := identity.New(next).LoadPeers([]string{"node1"}); len(known) != 0 {
 		t.Errorf("a node that is not configured is known: %v", known)
 	}
 }

@@ -1,0 +1,121 @@
+// Package proofs runs the probes that package proof schedules, and reports their findings to the core. They show before a
+// failover whether it would work.
+package proofs
+
+import (
+	"context"
+	"os/exec"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/internal/drillwatch"
+	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
+	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/hlog"
+)
+
+// Deps are the dependencies of a Prober. Its functions are called only in the loop.
+type Deps struct {
+	Conf    *config.Config
+	Loop    *loop.Loop
+	Log     *hlog.Logger
+	Step    func(cluster.Event)
+	Ending  func() bool // The core takes no more events.
+	Changed func()      // The status must be published again.
+}
+
+// Prober belongs to the main loop.
+type Prober struct {
+	Deps
+	host     *evidence.Host // It is nil if the daemon manages no resources.
+	tracker  proof.Tracker
+	running  map[*proof.Probe]context.CancelFunc
+	troubles []cluster.Trouble
+}
+
+// New returns a Prober that has nothing to probe until Start.
+func New(deps Deps) *Prober {
+	return &Prober{Deps: deps, running: map[*proof.Probe]context.CancelFunc{}}
+}
+
+// Start plans the probes. It returns their source of evidence, which the monitors use too.
+func (s *Prober) Start(groups []resource.Group, monitored func(group, resource int) bool, runner *resource.Runner, start func(*exec.Cmd) error) *evidence.Host {
+	ext := s.Conf.Ext
+	plan := proof.Plan{Enabled: ext.Proofs, Exclude: ext.ProofsExclude}
+	for g, group := range groups {
+		var specs []catalog.Spec
+		for _, r := range group.Resources {
+			specs = append(specs, r.Spec())
+		}
+		plan.AddGroup(specs, func(r int) bool { return monitored(g, r) })
+	}
+	s.host, s.tracker = evidence.New(plan, groups, runner, start), proof.Tracker{Plan: plan}
+	if node := s.Conf.HA.Node; plan.Enabled {
+		s.Loop.Go(func() { s.watchBonds(node, plan.Exclude) })
+	}
+	return s.host
+}
+
+// Show starts the probes that are due, and puts the proofs into a View.
+func (s *Prober) Show(v *cluster.View, core proof.Core) {
+	now := time.Now()
+	start, drop := s.tracker.Step(now, v, core)
+	for _, p := range drop {
+		if cancel := s.running[p]; cancel != nil {
+			cancel()
+		}
+	}
+	for _, p := range start {
+		ctx, cancel := context.WithCancel(s.Loop.Context())
+		s.running[p] = cancel
+		s.Loop.Go(func() {
+			defer cancel()
+			result := s.host.Probe(ctx, p.Target)
+			s.Loop.Call(func() {
+				delete(s.running, p)
+				if s.tracker.Done(time.Now(), p, result) {
+					s.Changed()
+				}
+				s.reportFindings()
+			})
+		})
+	}
+	s.tracker.Show(now, v)
+}
+
+// ShowDrills adds the standby drills to a View. The proofs carry what a drill must know about the active node.
+func (s *Prober) ShowDrills(v *cluster.View, w *drillwatch.Watch) {
+	if w != nil {
+		v.Drills, s.tracker.VerbRuns = w.Exchange(func(g int) (uint32, bool) { return s.tracker.OwnerFacts(time.Now(), g) })
+	}
+}
+
+// Report gives the core what the peers have to know.
+func (s *Prober) Report(now time.Time) {
+	if s.host == nil {
+		return
+	}
+	s.reportFindings()
+	if report, due := s.tracker.Report(now, s.Conf.HA.Keepalive); due && !s.Ending() {
+		s.Step(report)
+	}
+}
+
+func (s *Prober) reportFindings() {
+	list := s.tracker.Troubles()
+	if slices.Equal(list, s.troubles) || s.Ending() {
+		return
+	}
+	for _, t := range list {
+		if !slices.ContainsFunc(s.troubles, func(old cluster.Trouble) bool { return old.Kind == t.Kind && old.Subject == t.Subject }) {
+			s.Log.Warnf("%s", t.Text)
+		}
+	}
+	s.troubles = list
+	s.Step(cluster.HostTroubles{Source: "proofs", List: list})
+}
