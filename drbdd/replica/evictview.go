@@ -3,6 +3,7 @@ package replica
 import (
 	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/replica/internal/lag"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Delays describes what slows a volume down, in words for the operator. It is empty without Config.EvictAfter.
@@ -51,13 +52,13 @@ func (e *eviction) slowPart(v *volume) string {
 func (e *eviction) waitsFor(v *volume) string {
 	switch {
 	case v.data.Holds(currency.FailureNotRecorded):
-		return "the record of the disk failure in the state directory"
+		return wording.WaitsForRecord
 	case e.local.Waiting() && e.peer.Waiting():
-		return "the local disk and the peer"
+		return wording.WaitsForBoth
 	case e.local.Waiting():
-		return "the local disk"
+		return wording.WaitsForDisk
 	case e.peer.Waiting():
-		return "the peer"
+		return wording.WaitsForPeer
 	}
 	return ""
 }

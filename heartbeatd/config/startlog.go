@@ -1,6 +1,10 @@
 package config
 
-import "strings"
+import (
+	"strings"
+
+	"example.org/classicha.git/internal/wording"
+)
 
 // LogLine is one line of the start.
 type LogLine struct {
@@ -47,7 +51,7 @@ func StartLog(fs Findings) (lines []LogLine, ok bool) {
 			lines = append(lines, LogLine{Level: level, Text: text})
 		}
 	}
-	const notStarted = "ERROR: Configuration error, heartbeat not started."
+	const notStarted = "ERROR: Configuration error, heartbeat " + wording.NotStarted + "."
 	run := func(stages ...Stage) (refused bool) {
 		for _, s := range stages {
 			part := fs.stage(s)
@@ -57,7 +61,7 @@ func StartLog(fs Findings) (lines []LogLine, ok bool) {
 		return refused
 	}
 	if run(StageLines) {
-		general("ERROR: Heartbeat not started: configuration error.", notStarted)
+		general("ERROR: Heartbeat "+wording.NotStarted+": configuration error.", notStarted)
 		return lines, false
 	}
 	if run(StageAuth) {

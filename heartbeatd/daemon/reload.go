@@ -20,6 +20,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/wording"
 )
 
 // configInUse is the configuration as it was loaded, with which a reload compares the files. Any goroutine may use it.
@@ -73,7 +74,7 @@ func (d *Daemon) reloadNow() error {
 	return nil
 }
 
-func saysNotStarted(l config.LogLine) bool { return strings.Contains(l.Text, "not started") }
+func saysNotStarted(l config.LogLine) bool { return strings.Contains(l.Text, wording.NotStarted) }
 
 // usable checks the files as a start would, and logs what is wrong. It returns what it has checked, or the first error.
 func (d *Daemon) usable() (*configSource, error) {

@@ -1,11 +1,15 @@
 package arbiter
 
-import "time"
+import (
+	"time"
+
+	"example.org/classicha.git/internal/wording"
+)
 
 // These are drbdd's words for what the requests of applications wait for.
 const (
-	WaitsForDisk   = "the local disk"
-	WaitsForRecord = "the record of the disk failure in the state directory"
+	WaitsForDisk   = wording.WaitsForDisk
+	WaitsForRecord = wording.WaitsForRecord
 )
 
 // Storage is the evidence about the disks of a node that runs a group.

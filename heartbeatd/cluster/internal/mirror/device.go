@@ -2,10 +2,10 @@ package mirror
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/internal/wording"
 )
 
 // hangLimits is how long each kind of hang may last before only a failover helps. systemd restarts a hung drbdd after
@@ -42,7 +42,7 @@ func (d *Device) Update(now time.Time, mirrors List) {
 		}
 		d.followData(m)
 		switch {
-		case m.Suspended == SuspendedStalled && (m.Disk != "UpToDate" || strings.HasSuffix(m.WaitsFor, "the peer")):
+		case m.Suspended == SuspendedStalled && (m.Disk != "UpToDate" || m.WaitsFor == wording.WaitsForPeer || m.WaitsFor == wording.WaitsForBoth):
 			// The peer's disk hangs, so a failover would not help. arbiter.Storage covers the faults of a node without a disk.
 		case hangLimits[m.Suspended] > 0:
 			d.hung = m
