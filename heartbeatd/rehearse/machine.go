@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/sim"
 )
@@ -191,7 +192,7 @@ func (m *machine) feedWatchdog(within time.Duration) {
 	if within > 0 {
 		timeout = min(timeout, within.Truncate(time.Second))
 	}
-	if timeout == 0 || within > 0 && within < 2*time.Second {
+	if timeout == 0 || within > 0 && within < arbiter.ShortestWatchdog {
 		return
 	}
 	m.watchdog.Cancel()

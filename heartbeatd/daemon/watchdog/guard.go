@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // Shortest is the shortest timeout that is requested from a measured driver. With less, Measure itself could reset a busy machine.
-const Shortest = 2 * time.Second
+const Shortest = arbiter.ShortestWatchdog
 
 // Measure finds the driver's shortest timeout, so that PetWithin never exceeds its limit. Finding it only when it is needed
 // would be too late, because a driver that raises a timeout also restarts its timer with it.
