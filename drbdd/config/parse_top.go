@@ -57,7 +57,7 @@ func (p *parser) statement() bool {
 
 // common reads the section of that name: a resource without hosts.
 func (p *parser) common(t token) {
-	p.unique(t.pos, "resource section", "common")
+	p.unique(t.pos, resourceSection, "common")
 	p.expect('{')
 	r := p.newResource("common")
 	p.cfg.Common = r
@@ -70,7 +70,7 @@ func (p *parser) common(t token) {
 // resource reads "resource NAME { ... }"; the section may end with the file.
 func (p *parser) resource(t token) {
 	name := p.str()
-	p.unique(t.pos, "resource section", name.text)
+	p.unique(t.pos, resourceSection, name.text)
 	if name.text == "" {
 		p.fail(Finding{Level: Error, Pos: name.pos, Original: "Resource name is empty.\n", Remedy: "give the resource a name", Exit: ExitUsage, Stops: true})
 	}

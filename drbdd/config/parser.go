@@ -10,6 +10,9 @@ import (
 	"example.org/classicha.git/internal/redact"
 )
 
+// resourceSection is the kind of name that resources and the common section share.
+const resourceSection = "resource section"
+
 // parser is one pass over a file and what it includes. It is a recursive
 // descent; what the original stops at ends it by a panic with stop{}, unless it
 // was forgiven.
@@ -350,7 +353,7 @@ func uniqueRemedy(what string) string {
 		return "give each volume its own slot or device: meta-disk DEVICE [N];"
 	case "disk":
 		return "give each volume its own disk"
-	case "resource section":
+	case resourceSection:
 		return "rename or remove one of the two"
 	case "stacked-on-top-of":
 		return "only one resource can be stacked on a lower resource"

@@ -101,7 +101,8 @@ func (p *haParser) checkNodes() {
 		from = NodeinfoName
 	}
 	text := fmt.Sprintf("this host is named %q (%s), which is not one of the nodes", ha.Node, from)
-	remedy := "add node " + ha.Node
+	addNode := "add node " + ha.Node
+	remedy := addNode
 	at := p.where("node")
 	if len(ha.Nodes) > 0 {
 		text += " " + strings.Join(ha.Nodes, " ")
@@ -112,7 +113,7 @@ func (p *haParser) checkNodes() {
 			case nShort == short:
 				text = fmt.Sprintf("this host is named %q (%s), but the file has %q: the names must match exactly, including the domain", ha.Node, from, n)
 				remedy = fmt.Sprintf("write node %s here and in haresources on all nodes, or put %s into %s/%s on this host", ha.Node, n, HADir, NodeinfoName)
-			case Nearest(ha.Node, []string{n}) != "" && remedy == "add node "+ha.Node:
+			case Nearest(ha.Node, []string{n}) != "" && remedy == addNode:
 				remedy = fmt.Sprintf("add node %s, or correct %q if it is a typo", ha.Node, n)
 			}
 		}

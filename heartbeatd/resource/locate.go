@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
@@ -115,5 +116,5 @@ func (r *Runner) booted() bool {
 }
 
 func maskedError(unit string) error {
-	return fmt.Errorf("%s is masked, so it cannot be started: run systemctl unmask %s", unit, unit)
+	return fmt.Errorf("%s %w: run systemctl unmask %s", unit, catalog.ErrMasked, unit)
 }

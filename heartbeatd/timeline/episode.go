@@ -7,6 +7,12 @@ import (
 	"time"
 )
 
+// sentNothing follows the name of a dead node in a Cause.
+const sentNothing = " sent no heartbeats"
+
+// declaredDead ends that Cause.
+const declaredDead = " declared it dead"
+
 // Episode is what belongs together: a cause, and what the nodes did.
 type Episode struct {
 	Number int // that of the record, 0 if that lacks it; without any record episodes are counted
@@ -192,11 +198,11 @@ func (b *builder) read(r Record) {
 		if b.down[m[1]] = true; b.left[m[1]] {
 			return
 		}
-		b.because(r, m[1]+" sent no heartbeats: "+r.Node+" declared it dead", m[1]+" dies")
+		b.because(r, m[1]+sentNothing+": "+r.Node+declaredDead, m[1]+" dies")
 		b.lost(r.At, true)
 	case heard.MatchString(text) && b.now != nil:
 		m := heard.FindStringSubmatch(text)
-		if d, err := time.ParseDuration(m[2]); err == nil && b.now.Since && strings.HasPrefix(b.now.Cause, m[1]+" sent no heartbeats") {
+		if d, err := time.ParseDuration(m[2]); err == nil && b.now.Since && strings.HasPrefix(b.now.Cause, m[1]+sentNothing) {
 			b.gone, b.now.Since = r.At.Add(-d), false
 		}
 	case standby.MatchString(text):

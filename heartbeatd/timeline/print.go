@@ -47,7 +47,7 @@ func Print(w io.Writer, all []*Episode) (err error) {
 			}
 			say("%s", strings.TrimRight(line, " "))
 		}
-		if len(runs) == 0 && len(e.Notes) == 0 && strings.HasSuffix(e.Cause, " declared it dead") {
+		if len(runs) == 0 && len(e.Notes) == 0 && strings.HasSuffix(e.Cause, declaredDead) {
 			say("     no group had to fail over")
 		}
 	}

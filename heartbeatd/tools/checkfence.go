@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/fencer"
+	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
@@ -115,7 +116,7 @@ func unfenced(ha *config.HA, f *fencer.Fencer) (fs config.Findings) {
 // fenceFindings are those of devices that do not work, and of all when they were asked.
 func fenceFindings(ha *config.HA, devices []cluster.FenceDevice, asked bool) (fs config.Findings) {
 	for _, d := range devices {
-		f := config.Finding{Stage: config.StageCheck, Pos: config.Pos{File: ha.File}, Text: "fence device " + d.Name()}
+		f := config.Finding{Stage: config.StageCheck, Pos: config.Pos{File: ha.File}, Text: audit.FenceDevice + d.Name()}
 		if i := slices.IndexFunc(ha.Stonith, func(s config.StonithSpec) bool { return s.Type == d.Type && ha.Resets(s.Device, d.For) }); i >= 0 {
 			f.Pos = ha.Stonith[i].Pos
 		}

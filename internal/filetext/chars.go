@@ -7,6 +7,9 @@ import (
 	"unicode/utf8"
 )
 
+// softHyphen is the name of the one invisible character that has a remedy of its own.
+const softHyphen = "soft hyphen"
+
 // class is what a character is taken for.
 type class uint8
 
@@ -34,7 +37,7 @@ type char struct {
 var named = map[rune]string{
 	0x00a0: "no-break space", 0x202f: "narrow no-break space", 0x3000: "ideographic space", 0x2009: "thin space", 0x2007: "figure space",
 	0x2028: "line separator", 0x2029: "paragraph separator", 0x0085: "next-line character", 0x000b: "vertical tab",
-	0x00ad: "soft hyphen", 0x200b: "zero-width space", 0x200c: "zero-width non-joiner", 0x200d: "zero-width joiner", 0x2060: "word joiner",
+	0x00ad: softHyphen, 0x200b: "zero-width space", 0x200c: "zero-width non-joiner", 0x200d: "zero-width joiner", 0x2060: "word joiner",
 	0xfeff: "byte-order mark", 0x200e: "left-to-right mark", 0x200f: "right-to-left mark", 0x001b: "escape character",
 	0x2010: "typographic hyphen", 0x2011: "non-breaking hyphen", 0x2012: "figure dash", 0x2013: "en dash", 0x2014: "em dash", 0x2212: "minus sign",
 }

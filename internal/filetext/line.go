@@ -89,7 +89,7 @@ func (w *lineWriter) live(c char) {
 		w.odd(c, "was read as a space", "replace it with a normal space", false)
 	case invisible:
 		remedy := "delete it (your editor may not show it)"
-		if strings.HasPrefix(c.name, "soft hyphen") {
+		if strings.HasPrefix(c.name, softHyphen) {
 			remedy = "delete it, or write - if you meant a hyphen"
 		}
 		w.odd(c, "was ignored", remedy, false)

@@ -15,6 +15,9 @@ import (
 	"example.org/classicha.git/internal/mounts"
 )
 
+// mountedOn precedes the mount point in Holder.What.
+const mountedOn = "mounted on "
+
 // Holders finds out who uses a device or one of its partitions, other than the processes in except. The list
 // may be incomplete: it lacks the processes of other PID namespaces, and most users inside the kernel.
 func Holders(dev uint64, except map[int]bool) ([]blockdev.Holder, error) {
@@ -111,7 +114,7 @@ func processes() (pids []int, err error) {
 // elsewhere tells of a mount that only the mount namespace of a process has, and how to end it.
 func elsewhere(pid int, m blockdev.Holder) string {
 	s := fmt.Sprintf("whose own mount namespace has %s", m)
-	if dir := strings.TrimPrefix(m.What, "mounted on "); !strings.ContainsFunc(dir, func(r rune) bool {
+	if dir := strings.TrimPrefix(m.What, mountedOn); !strings.ContainsFunc(dir, func(r rune) bool {
 		return r <= ' ' || strings.ContainsRune("'\"\\$`;&|<>()*?[]{}!#~", r)
 	}) {
 		s += fmt.Sprintf(" (nsenter -m -t %d umount %s)", pid, dir)
@@ -206,7 +209,7 @@ func mountsOf(proc string, dev uint64) []blockdev.Holder {
 func matchMounts(table []*mounts.Mount, dev uint64, isDevice func(source string) bool) (h []blockdev.Holder) {
 	for _, m := range table {
 		if unix.Mkdev(uint32(m.Major), uint32(m.Minor)) == dev || isDevice(m.Source) {
-			h = append(h, blockdev.Holder{Name: m.FSType, What: "mounted on " + m.Mountpoint})
+			h = append(h, blockdev.Holder{Name: m.FSType, What: mountedOn + m.Mountpoint})
 		}
 	}
 	return h

@@ -11,6 +11,9 @@ import (
 	"example.org/classicha.git/drbdd/metadata"
 )
 
+// unknownData describes content without a known signature.
+const unknownData = "some data"
+
 // probeSize is how much of the device is looked at for signs of data.
 const probeSize = 68 << 10
 
@@ -70,7 +73,7 @@ func probe(b []byte) content {
 	case bytes.Count(b, []byte{0}) == len(b):
 		return content{}
 	}
-	return content{what: "some data"}
+	return content{what: unknownData}
 }
 
 // askLVM asks LVM for the size of the physical volume, in KiB.
@@ -117,7 +120,7 @@ func (t *tool) checkData(l metadata.Layout) int {
 	fmt.Fprintf(t.out, "md_offset %d\nal_offset %d\nbm_offset %d\n\nFound %s\n", l.Super, l.AL, l.BM, c.what)
 	sure := "\nEven though it looks like this would place the new meta data into\nunused space, you still need to confirm, as this is only a guess."
 	switch left := l.UsableSectors(0) / 2; {
-	case c.what == "some data":
+	case c.what == unknownData:
 		sure = "\n ==> This might destroy existing data! <=="
 	case t.index != metadata.Internal:
 		return t.refuseData("\nThis would corrupt existing data.\n")

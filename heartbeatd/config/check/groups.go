@@ -1,6 +1,7 @@
 package check
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,7 +26,7 @@ func (k *checker) runnable() {
 				continue
 			}
 			remedy := "a systemd service takes no argument, and a template (NAME@.service) takes one: the instance name"
-			if strings.Contains(err.Error(), "masked") {
+			if errors.Is(err, catalog.ErrMasked) {
 				remedy = "" // the error has one
 			}
 			k.add(config.Fail, r.Pos, fmt.Sprintf("%s: starting the group would fail: %v", r.Raw, err), remedy)

@@ -8,6 +8,9 @@ import (
 // NoMetadata is part of the finding for a disk on which the mirror has not been created.
 const NoMetadata = "has no DRBD metadata"
 
+// FenceDevice begins each finding about a fence device.
+const FenceDevice = "fence device "
+
 // ForeseeData returns what Check will find about cron and the data of the services, once the present contents of each mount
 // point have been copied onto its file system.
 func (h *Host) ForeseeData(c *config.Config) config.Findings {

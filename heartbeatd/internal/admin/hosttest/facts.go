@@ -72,7 +72,7 @@ func (n *Node) disk(name string) (f storage.Disk) {
 	}
 	f.ID, f.Size, f.Stable = fmt.Sprint(d.Size), d.Size, d.Stable
 	if dir := n.mountOf(name); dir != "" {
-		f.Users = []string{"mounted on " + dir}
+		f.Users = []string{storage.UserMount + dir}
 	} else if _, err := n.idleDisk(name); err != nil {
 		f.Users = []string{"open in PID 1"}
 	}

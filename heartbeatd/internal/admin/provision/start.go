@@ -63,7 +63,7 @@ func (c *Cluster) judge(n int, failures []host.Finding) error {
 			continue
 		}
 		lines = append(lines, f.Place+": "+f.Text)
-		if strings.HasPrefix(f.Text, "fence device ") {
+		if strings.HasPrefix(f.Text, audit.FenceDevice) {
 			advice = fmt.Sprintf(fenceAdvice, path.Join(dir, config.HACfName), first)
 		} else if f.Remedy != "" {
 			lines = append(lines, "    -> "+f.Remedy)

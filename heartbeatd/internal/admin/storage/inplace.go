@@ -73,7 +73,7 @@ func (p *preflight) keptDisk() {
 	f, former, disk := &p.Facts[0], p.Job.Former, p.Job.Disk
 	const otherDisk = "name an empty disk, to which the data is then copied"
 	others := slices.DeleteFunc(slices.Clone(f.Disk.Users), func(user string) bool {
-		return f.Mirror.Up || user == "listed in /etc/fstab" && len(former.Fstab) > 0 || slices.Contains(former.MountPoints(), strings.TrimPrefix(user, "mounted on "))
+		return f.Mirror.Up || user == UserFstab && len(former.Fstab) > 0 || slices.Contains(former.MountPoints(), strings.TrimPrefix(user, UserMount))
 	})
 	switch {
 	case former.UUID == "":

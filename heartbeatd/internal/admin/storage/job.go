@@ -243,6 +243,12 @@ type Disk struct {
 	FileSystem        int64  // This is its size.
 }
 
+// The verbs decide on these entries of Disk.Users, which facts.sh prints.
+const (
+	UserMount = "mounted on " // The mount point follows.
+	UserFstab = "listed in /etc/fstab"
+)
+
 // Data describes all data directories together.
 type Data struct {
 	Obstacles   []string // Each names a mount point, and why nothing can be mounted there.

@@ -356,7 +356,7 @@ func (c *call) requireNoTakeover(ctx context.Context, r *removal) error {
 			return err
 		case m.Ahead(r.Keeper):
 			return fmt.Errorf("%s has written to %s since the removal began; let the mirror synchronize, and repeat the command", peer.Node, peer.Name())
-		case peer.MountedOn != "" || slices.ContainsFunc(disk.Users, func(user string) bool { return strings.HasPrefix(user, "mounted on ") }):
+		case peer.MountedOn != "" || slices.ContainsFunc(disk.Users, func(user string) bool { return strings.HasPrefix(user, storage.UserMount) }):
 			return fmt.Errorf("%s has mounted its copy of %s, so it may run the service and have newer data than %s; "+
 				"stop the service there, copy its changes, unmount the copy, and repeat the command", peer.Node, peer.Name(), r.Keeper)
 		}

@@ -155,12 +155,18 @@ func (f *facts) witnessLink(n cluster.NodeView) string {
 	return ""
 }
 
+// A mirror in these states has a progress and a target.
+const (
+	resyncRunning = "resync"
+	resyncPaused  = "resync paused"
+)
+
 func (f *facts) mirrors() []Mirror {
 	list, names := make([]Mirror, len(f.Mirrors)), f.GroupNames()
 	for i, m := range f.Mirrors {
 		state, severity := f.mirrorState(m)
 		list[i] = Mirror{Part: Part{m.Name, state, severity}, Group: names.Label(m.Group), Disks: f.disks(m), Scrub: m.Scrub.Summary(f.Now)}
-		if disks := list[i].Disks; strings.HasPrefix(state, "resync") {
+		if disks := list[i].Disks; state == resyncRunning || state == resyncPaused {
 			list[i].Percent, list[i].Target = m.Percent, disks[0].Name
 			if m.Connection == "SyncSource" || strings.HasSuffix(m.Connection, "S") {
 				list[i].Target = disks[len(disks)-1].Name
@@ -213,9 +219,9 @@ func (f *facts) mirrorState(m cluster.MirrorView) (state, severity string) {
 	case !m.Connected():
 		return "disconnected", health.Warning
 	case strings.HasPrefix(m.Connection, "PausedSync"):
-		return "resync paused", health.Warning
+		return resyncPaused, health.Warning
 	case strings.Contains(m.Connection, "Sync"), strings.HasPrefix(m.Connection, "WFBitMap"):
-		return "resync", health.Busy
+		return resyncRunning, health.Busy
 	case !m.Whole(), m.Undecided > 0, m.OutOfSync > 0, f.has(cluster.KindMirrorDifferences, m.Name):
 		return "out of sync", health.Warning
 	case f.has(cluster.KindUnreadableBlocks, m.Name), f.has(cluster.KindScrubChanged, m.Name):
