@@ -51,7 +51,7 @@ func StartLog(fs Findings) (lines []LogLine, ok bool) {
 			lines = append(lines, LogLine{Level: level, Text: text})
 		}
 	}
-	const notStarted = "ERROR: Configuration error, heartbeat " + wording.NotStarted + "."
+	const notStarted = "ERROR: " + wording.NotStarted
 	run := func(stages ...Stage) (refused bool) {
 		for _, s := range stages {
 			part := fs.stage(s)
@@ -61,7 +61,7 @@ func StartLog(fs Findings) (lines []LogLine, ok bool) {
 		return refused
 	}
 	if run(StageLines) {
-		general("ERROR: Heartbeat "+wording.NotStarted+": configuration error.", notStarted)
+		general("ERROR: "+wording.NotStartedHACf, notStarted)
 		return lines, false
 	}
 	if run(StageAuth) {

@@ -74,7 +74,9 @@ func (d *Daemon) reloadNow() error {
 	return nil
 }
 
-func saysNotStarted(l config.LogLine) bool { return strings.Contains(l.Text, wording.NotStarted) }
+func saysNotStarted(l config.LogLine) bool {
+	return l.Text == wording.NotStarted || l.Text == wording.NotStartedHACf
+}
 
 // usable checks the files as a start would, and logs what is wrong. It returns what it has checked, or the first error.
 func (d *Daemon) usable() (*configSource, error) {

@@ -9,5 +9,8 @@ const (
 	WaitsForRecord = "the record of the disk failure in the state directory"
 )
 
-// NotStarted is part of Heartbeat's last lines about a refused configuration. A daemon that keeps running omits those lines.
-const NotStarted = "not started"
+// These are Heartbeat's last lines about a refused configuration. A daemon that keeps running omits them.
+const (
+	NotStarted     = "Configuration error, heartbeat not started."
+	NotStartedHACf = "Heartbeat not started: configuration error."
+)
