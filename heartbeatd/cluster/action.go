@@ -23,35 +23,31 @@ const (
 )
 
 // JobKind says what a Run action does with its groups.
-type JobKind uint8
+type JobKind model.JobKind
 
 const (
-	Acquire JobKind = iota // start each group, left to right; running ones are left alone
-	Release                // stop each group, right to left, without asking whether it runs
-	Restore                // start the addresses again that a running group has lost
-	Adapt                  // stop what haresources no longer has, and start what it has more in these running groups
-	Restart                // in one running group: stop the resources from Run.From on, right to left, and start them again
+	Acquire = JobKind(model.Acquire) // start each group, left to right; running ones are left alone
+	Release = JobKind(model.Release) // stop each group, right to left, without asking whether it runs
+	Restore = JobKind(model.Restore) // start the addresses again that a running group has lost
+	Adapt   = JobKind(model.Adapt)   // stop what haresources no longer has, and start what it has more in these running groups
+	Restart = JobKind(model.Restart) // in one running group: stop the resources from Run.From on, right to left, and start them again
 )
 
-func (k JobKind) String() string {
-	return [...]string{"acquire", "release", "restore", "adapt", "restart"}[k]
-}
+func (k JobKind) String() string { return model.JobKind(k).String() }
 
 // GroupState is what a node knows about one of its groups.
-type GroupState uint8
+type GroupState model.GroupState
 
 const (
-	GroupStopped GroupState = iota
-	GroupStarting
-	GroupRunning
-	GroupStopping
-	GroupFailed // could not be started here and was given up
-	GroupStuck  // could not be stopped here: it may still run
+	GroupStopped  = GroupState(model.GroupStopped)
+	GroupStarting = GroupState(model.GroupStarting)
+	GroupRunning  = GroupState(model.GroupRunning)
+	GroupStopping = GroupState(model.GroupStopping)
+	GroupFailed   = GroupState(model.GroupFailed) // could not be started here and was given up
+	GroupStuck    = GroupState(model.GroupStuck)  // could not be stopped here: it may still run
 )
 
-func (s GroupState) String() string {
-	return [...]string{"stopped", "starting", "running", "stopping", "failed", "stuck"}[s]
-}
+func (s GroupState) String() string { return model.GroupState(s).String() }
 
 type (
 	// Send puts one signed frame on every medium. Line is the form for serial lines.

@@ -1,6 +1,12 @@
 package cluster
 
-import "example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+)
 
 // Place is the state of the interface that had a missing address.
 type Place lostaddr.Place
@@ -22,3 +28,44 @@ type Addresses struct {
 }
 
 func (Addresses) event() {}
+
+// Carriers reports what lacks carrier on this node. It replaces the previous report. Until the first one, the node
+// sends nothing about carrier to its peers.
+type Carriers struct {
+	Lost  []LostCarrier
+	Links []string // heartbeat links of ha.cf
+	// Replication lists the groups whose DRBD replication uses an interface without carrier. DRBD itself reports such
+	// a connection as established until its own timeout expires.
+	Replication []int
+}
+
+func (Carriers) event() {}
+
+// LostCarrier is a virtual IP whose interface has no carrier, is down or does not exist.
+type LostCarrier = carrier.LostCarrier
+
+func (n *Node) setCarriers(ev Carriers) {
+	n.carriers.Set(ev.Lost, ev.Links, ev.Replication)
+	for _, name := range ev.Links {
+		if l := n.roster.Self.Link(name); l != nil && l.Up {
+			n.links.Down(n.roster.Self, l)
+		}
+	}
+}
+
+// VirtualIPs lists the address resources whose address is on an interface of this host, whoever has put it there.
+type VirtualIPs struct{ Present []ResourceAt }
+
+func (VirtualIPs) event() {}
+
+// viewVirtualIPs adds the nodes that have a virtual IP of a group, together with another node, to its AlsoOn.
+func (n *Node) viewVirtualIPs(v *View) {
+	for i := range v.Groups {
+		g := &v.Groups[i]
+		for _, name := range n.virtualIPs.Sharing(i) {
+			if g.State == model.GroupRunning.String() && name != g.Owner && !slices.Contains(g.AlsoOn, name) {
+				g.AlsoOn = append(g.AlsoOn, name)
+			}
+		}
+	}
+}

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 )
 
@@ -51,7 +53,7 @@ func (n *Node) alert(a Alert) {
 func (n *Node) alertTimers() {
 	// A packet that caused no action has changed little, so the comparison can wait for our next heartbeat. The other
 	// nodes report that this node stops.
-	if len(n.acts) > 0 && n.commUp && n.shutdown.phase == running {
+	if len(n.acts) > 0 && n.life.Joined && !n.life.Stopping() {
 		n.alerts.Compare(n.alertSnapshot())
 	}
 	if !n.alerts.Next().IsZero() {
@@ -60,32 +62,32 @@ func (n *Node) alertTimers() {
 }
 
 var notifyStates = [...]notify.State{
-	GroupStopped: notify.Stopped, GroupStarting: notify.Starting, GroupRunning: notify.Running,
-	GroupStopping: notify.Stopping, GroupFailed: notify.StartFailed, GroupStuck: notify.StopFailed,
+	model.GroupStopped: notify.Stopped, model.GroupStarting: notify.Starting, model.GroupRunning: notify.Running,
+	model.GroupStopping: notify.Stopping, model.GroupFailed: notify.StartFailed, model.GroupStuck: notify.StopFailed,
 }
 
 // alertSnapshot copies the state that alerts are about. The result is valid until the next call.
 func (n *Node) alertSnapshot() *notify.Snapshot {
 	s := n.alertBuffer
-	s.Now = n.now
-	for _, p := range n.others {
+	s.Now = n.clock.Now
+	for _, p := range n.roster.Others {
 		var drift []string
-		for _, d := range p.picture.differ {
-			drift = append(drift, d.file())
+		for _, d := range p.Report.Differences {
+			drift = append(drift, d.File())
 		}
-		s.Nodes[p.index] = notify.Node{
-			Heard: p.wasHeard(), Alive: p.alive(), Active: p.active(), DeclaredDead: p.declaredDead(), ShutDown: p.shutDown(),
-			Reported: p.hasReported(), SendsAlerts: p.picture.tells && !n.mutated(tellTwice),
-			Generation: p.Generation(), LastStatus: p.lastStatus, Timeout: n.linkTimeout(p),
-			StatusSeq: p.statusSeq, FormerSeq: p.formerSeq, ReportSeq: p.picture.seq,
-			Drift: append(drift, n.files.Differing(p.index, filecompare.MaxNamed)...),
+		s.Nodes[p.Index] = notify.Node{
+			Heard: p.WasHeard(), Alive: p.Alive(), Active: p.Active(), DeclaredDead: p.DeclaredDead(), ShutDown: p.ShutDown(),
+			Reported: p.HasReported(), SendsAlerts: p.Report.SendsAlerts && !n.cfg.Mutated(mutation.TellTwice),
+			Generation: p.Generation(), LastStatus: p.LastStatus, Timeout: n.roster.LinkTimeout(p),
+			StatusSeq: p.StatusSeq, FormerSeq: p.FormerSeq, ReportSeq: p.Report.Seq,
+			Drift: append(drift, n.files.Differing(p.Index, filecompare.MaxNamed)...),
 		}
 	}
 	for g := range s.Groups {
 		group := &s.Groups[g]
-		group.States[n.self.index], group.Reason, group.LastStopFailed = notifyStates[n.here[g].state], n.here[g].reason, n.failedOps.RunsAfterFailedStop(g)
-		for _, p := range n.others {
-			group.States[p.index] = notifyStates[n.groupAt(p, g)]
+		group.States[n.roster.Self.Index], group.Reason, group.LastStopFailed = notifyStates[n.groups.Here[g].State], n.groups.Here[g].Reason, n.failedOps.RunsAfterFailedStop(g)
+		for _, p := range n.roster.Others {
+			group.States[p.Index] = notifyStates[n.reports.StateOn(p, g)]
 		}
 	}
 	for i := range s.Services {
@@ -93,14 +95,4 @@ func (n *Node) alertSnapshot() *notify.Snapshot {
 		service.State, service.Failing, service.Reason = n.services.Status(i)
 	}
 	return s
-}
-
-// tellReset: a reset that this node tried has ended. It is tried until it works; the first failure is told.
-func (n *Node) tellReset(p *peer, failedBefore bool, result string) {
-	switch {
-	case result == "OK":
-		n.alert(Alert{Event: AlertResetDone, Node: p.name, Reason: p.name + " was fenced (STONITH)"})
-	case !failedBefore:
-		n.alert(Alert{Event: AlertResetFailed, Node: p.name, Reason: p.name + " could not be fenced (STONITH): the failover of its groups is blocked, and fencing is being retried"})
-	}
 }

@@ -8,8 +8,6 @@ import (
 
 // The core decides nothing about backups. It only carries each daemon's report to the peers.
 
-const fieldBackups = "hbd_backups"
-
 // BackupReport replaces what this node sends about its backups. The peers find it in NodeView.BackupReport.
 type BackupReport string
 
@@ -57,12 +55,4 @@ func (v *View) BackupOf(g GroupView) (BackupView, bool) {
 		}
 	}
 	return BackupView{}, false
-}
-
-func (n *Node) viewDaemonReports(v *View) {
-	for i := range v.Nodes {
-		if p := n.byName[v.Nodes[i].Name]; p != nil && p.alive() && !v.Nodes[i].Left {
-			v.Nodes[i].BackupReport, v.Nodes[i].ProofReport = p.picture.backups, p.picture.proofs
-		}
-	}
 }

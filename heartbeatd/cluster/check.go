@@ -5,6 +5,9 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
 // checking enables checkInvariants. Only tests set it.
@@ -13,7 +16,7 @@ var checking bool
 // checkInvariants panics if the state after a Step is inconsistent, or if the Step has taken a forbidden action.
 func (n *Node) checkInvariants() {
 	// With a rule disabled, the simulation's checkers must notice the fault, and a panic would end their run.
-	if !checking || (mutationsEnabled && !n.mutated(soundRules)) {
+	if !checking || (mutation.Enabled && !n.cfg.Mutated(mutation.None)) {
 		return
 	}
 	if err := firstViolation(n); err != nil {
@@ -22,12 +25,12 @@ func (n *Node) checkInvariants() {
 }
 
 func firstViolation(n *Node) error {
-	for _, p := range n.others {
+	for _, p := range n.roster.Others {
 		if err := checkPeer(n, p); err != nil {
 			return err
 		}
 	}
-	for g := range n.here {
+	for g := range n.groups.Here {
 		if err := checkGroup(n, g); err != nil {
 			return err
 		}
@@ -40,32 +43,32 @@ func firstViolation(n *Node) error {
 	return nil
 }
 
-func checkPeer(n *Node, p *peer) error {
+func checkPeer(n *Node, p *roster.Peer) error {
 	state, fence := p.State(), p.Fence()
 	switch {
-	case state.Dead() && p.status != StatusDead:
-		return fmt.Errorf("%s is %s, but has the status %s", p.name, state, p.status)
-	case state == member.Unknown && p.wasHeard():
-		return fmt.Errorf("%s has been heard, but is still unknown", p.name)
+	case state.Dead() && p.Status != model.StatusDead:
+		return fmt.Errorf("%s is %s, but has the status %s", p.Name, state, p.Status)
+	case state == member.Unknown && p.WasHeard():
+		return fmt.Errorf("%s has been heard, but is still unknown", p.Name)
 	case fence == nil:
-	case n.withdrawn != "":
-		return fmt.Errorf("a fence operation against %s is pending on a node that must not fence", p.name)
-	case fence.Running && !p.fencing.Runs(fence.ID):
-		return fmt.Errorf("the fence operation against %s waits for an agent that does not run", p.name)
+	case n.life.Withdrawn != "":
+		return fmt.Errorf("a fence operation against %s is pending on a node that must not fence", p.Name)
+	case fence.Running && !p.Fencing.Runs(fence.ID):
+		return fmt.Errorf("the fence operation against %s waits for an agent that does not run", p.Name)
 	case !fence.Running && fence.RetryAt.IsZero():
-		return fmt.Errorf("the fence operation against %s neither runs nor has a retry time", p.name)
+		return fmt.Errorf("the fence operation against %s neither runs nor has a retry time", p.Name)
 	}
 	return nil
 }
 
 func checkGroup(n *Node, g int) error {
-	h, key := &n.here[g], n.cfg.Groups[g].Key
-	inJob := n.jobs.of(g) != nil
-	moving := h.state == GroupStopping || (h.state == GroupStarting && !h.interrupted)
+	h, key := &n.groups.Here[g], n.cfg.Groups[g].Key
+	inJob := n.groups.Jobs.Of(g) != nil
+	moving := h.State == model.GroupStopping || (h.State == model.GroupStarting && !h.Interrupted)
 	switch {
 	case moving && !inJob:
-		return fmt.Errorf("group %s is %s without a job", key, h.state)
-	case n.jobs.gate.groups[g].deferred && h.state == GroupRunning:
+		return fmt.Errorf("group %s is %s without a job", key, h.State)
+	case n.groups.Here[g].Deferred && h.State == model.GroupRunning:
 		return fmt.Errorf("group %s runs, but its start is deferred", key)
 	}
 	return nil
@@ -79,18 +82,18 @@ func checkAction(n *Node, a Action) error {
 		if !n.cfg.Fencing || a.Node == n.cfg.Node {
 			return fmt.Errorf("%s is fenced by itself or without a fence device", a.Node)
 		}
-		if n.handsOff() && !n.fence.evidence(n.byName[a.Node]).Suspended {
+		if n.life.InMaintenance() && !n.failover.FenceEvidence(n.roster.ByName[a.Node]).Suspended {
 			return fmt.Errorf("%s is fenced in maintenance mode, although no mirror waits for that", a.Node)
 		}
 	case Run:
-		j := n.jobs.withID(a.Job)
-		if j == nil || slices.ContainsFunc(a.Groups, func(g int) bool { return n.jobs.of(g) != j }) {
+		j := n.groups.Jobs.WithID(a.Job)
+		if j == nil || slices.ContainsFunc(a.Groups, func(g int) bool { return n.groups.Jobs.Of(g) != j }) {
 			return fmt.Errorf("job %d is started, but is not the running one of its groups", a.Job)
 		}
-		if n.jobsSuspended() {
+		if n.life.JobsSuspended() {
 			return fmt.Errorf("a job of the kind %s is started in maintenance mode", a.Kind)
 		}
-		if a.Kind == Acquire && (n.jobs.gate.refuses() || !n.quorum.mayStart()) {
+		if a.Kind == Acquire && (n.gate.Refuses() || !n.votes.MayStart()) {
 			return fmt.Errorf("groups %v are started on a node that is stopping, withdrawn or without quorum", a.Groups)
 		}
 	}

@@ -3,15 +3,17 @@ package cluster
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/apiclient"
 	"example.org/classicha.git/heartbeatd/cluster/internal/ipfail"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
 // This file is the part of the client API that goes to the cluster
 // (heartbeat-behaviour 6); who may connect is the daemon's business.
 
-func (n *Node) clientStatus(p *peer, m *message.Message) {
+func (n *Node) clientStatus(p *roster.Peer, m *message.Message) {
 	n.do(Deliver{Msg: m})
-	if p != n.self && m.Get("from_id") == ipfail.Name && m.Get("st") == "join" {
+	if p != n.roster.Self && m.Get("from_id") == ipfail.Name && m.Get("st") == "join" {
 		n.ipfail.SendCount()
 	}
 }
@@ -20,26 +22,26 @@ func (n *Node) clientStatus(p *peer, m *message.Message) {
 func (n *Node) fromClient(name string, m *message.Message) {
 	t := m.Get("t")
 	if !apiclient.MaySend(t) {
-		n.complain("dropped: client message", "client "+name, Error, "client %s may not send a message of type %.40q", name, t)
+		n.log.Rarely("dropped: client message", "client "+name, model.Error, "client %s may not send a message of type %.40q", name, t)
 		return
 	}
-	if t == "ask_resources" && m.Get("info") == "me" && !n.policy.mayAsk() {
+	if t == "ask_resources" && m.Get("info") == "me" && !n.policy.MayAsk() {
 		return
 	}
 	n.send(apiclient.From(name, m))
 }
 
 func (n *Node) askClient(ev AskClient) {
-	p := n.byName[ev.Node]
+	p := n.roster.ByName[ev.Node]
 	switch {
-	case p == nil || p.ping:
+	case p == nil || p.Ping:
 		n.do(Answer{ID: ev.ID, Err: "unknown node"})
-	case p == n.self:
+	case p == n.roster.Self:
 		n.do(Answer{ID: ev.ID, Online: n.hasClient(ev.Client)})
-	case !p.active():
+	case !p.Active():
 		n.do(Answer{ID: ev.ID, Online: false})
 	default:
-		n.send(message.New("t", "query-cstatus", "dest", p.name, "cn", ev.Client, "from_id", ev.ID))
+		n.send(message.New("t", "query-cstatus", "dest", p.Name, "cn", ev.Client, "from_id", ev.ID))
 	}
 }
 
@@ -47,20 +49,33 @@ func (n *Node) hasClient(name string) bool {
 	return n.clients.Online(name) || (name == ipfail.Name && facts{n}.IpfailRuns())
 }
 
-func (n *Node) answerClientQuery(p *peer, m *message.Message) {
-	if p == n.self {
+func (n *Node) answerClientQuery(p *roster.Peer, m *message.Message) {
+	if p == n.roster.Self {
 		return
 	}
 	cs := "offline"
 	if n.hasClient(m.Get("cn")) {
 		cs = "online"
 	}
-	n.send(message.New("t", "respond-cstatus", "dest", p.name, "result", "OK",
+	n.send(message.New("t", "respond-cstatus", "dest", p.Name, "result", "OK",
 		"cn", m.Get("cn"), "to_id", m.Get("from_id"), "cs", cs))
 }
 
-func (n *Node) clientAnswer(p *peer, m *message.Message) {
-	if p != n.self {
+func (n *Node) clientAnswer(p *roster.Peer, m *message.Message) {
+	if p != n.roster.Self {
 		n.do(Answer{ID: m.Get("to_id"), Online: m.Get("cs") == "online"})
 	}
+}
+
+func (n *Node) ipfailJoin() {
+	if !n.cfg.Ipfail {
+		return
+	}
+	if n.cfg.AutoFailback == model.FailbackLegacy || n.cfg.NoResources || len(n.roster.Nodes) != 2 {
+		n.do(Log{Level: Info, Source: ipfail.Name, Text: "ipfail is disabled: it needs two nodes, resources, and auto_failback on or off"})
+		n.cfg.Ipfail = false
+		return
+	}
+	n.clients.AnnounceJoin(ipfail.Name)
+	n.ipfail.SendCount()
 }

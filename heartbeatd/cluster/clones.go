@@ -7,10 +7,16 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
 // This file connects the node with package clone, which finds two machines that use one node name.
+
+// This file is the losing side of package clone. A machine that learns that its node name is in use withdraws: it stops
+// its groups, starts and fences nothing, and sends only the messages that keep it visible as a clone. It stays withdrawn
+// until heartbeat is restarted, even if the other machine fails, because its data may be an old copy.
 
 // SendTo sends a datagram to an address that ha.cf does not name. A clone receives nothing else over ucast.
 type SendTo struct {
@@ -24,43 +30,86 @@ func (SendTo) action() {}
 // screenClones looks at a verified message before it can change what is known of its sender. It returns true if the
 // message needs no further handling.
 func (n *Node) screenClones(link, src string, m *message.Message) (handled bool) {
-	p := n.byName[strings.ToLower(src)]
-	if p == nil || p.ping {
-		return n.withdrawn != ""
+	p := n.roster.ByName[strings.ToLower(src)]
+	if p == nil || p.Ping {
+		return n.life.Withdrawn != ""
 	}
-	return n.clones.Screen(p.index, clone.Route{Link: link, Addr: n.from}, m)
+	return n.clones.Screen(p.Index, clone.Route{Link: link, Addr: n.links.Sender}, m)
 }
-
-// recent reports whether less than deadtime has passed since then.
-func (n *Node) recent(at time.Time) bool { return !at.IsZero() && n.now.Sub(at) < n.cfg.Deadtime }
 
 // cloneTroubles reports each name that is used by two machines.
 func (n *Node) cloneTroubles() []Trouble {
-	if n.withdrawn != "" {
-		return []Trouble{{Kind: clone.KindDuplicate, Subject: n.cfg.Node, Critical: true, Text: n.withdrawn}}
+	if n.life.Withdrawn != "" {
+		return []Trouble{{Kind: clone.KindDuplicate, Subject: n.cfg.Node, Critical: true, Text: n.life.Withdrawn}}
 	}
-	list := mapList(n.clones.Troubles(), exportTrouble)
-	if n.partner() != nil && !slices.ContainsFunc(list, func(t Trouble) bool { return t.Subject == n.cfg.Node }) {
-		list = append(list, mapList(n.witness.CloneTroubles(), exportTrouble)...)
+	list := model.Map(n.clones.Troubles(), exportTrouble)
+	if n.roster.Partner() != nil && !slices.ContainsFunc(list, func(t Trouble) bool { return t.Subject == n.cfg.Node }) {
+		list = append(list, model.Map(n.witness.CloneTroubles(), exportTrouble)...)
 	}
 	return list
 }
 
 // restartAbove restarts the daemon with a higher generation than p has seen, once its old records are corrected on disk. A
 // node that runs groups only reports the problem: no_quorum or the operator decides when they stop.
-func (n *Node) restartAbove(generation uint64, p *peer) {
-	if !n.reverted {
-		n.distrustRecords(p.name)
+func (n *Node) restartAbove(generation uint64, p *roster.Peer) {
+	if !n.storage.Reverted {
+		n.storage.DistrustRecords(p.Name)
 	}
-	busy := n.runsSomething() || !n.jobs.idle() || n.shutdown.phase != running || !n.recordsStored()
-	if busy || n.stopping || n.withdrawn != "" {
+	busy := n.groups.RunsSomething() || !n.groups.Jobs.Idle() || n.life.Stopping() || !n.storage.RecordsStored()
+	if busy || n.life.Exiting || n.life.Withdrawn != "" {
 		return
 	}
-	n.log(Warn, "%s has seen generation %d of this node, which now has %d, as after a restore from a backup: heartbeat restarts with a higher one",
-		p.name, generation, n.cfg.Generation)
-	n.stopping = true
+	n.log.Warnf("%s has seen generation %d of this node, which now has %d, as after a restore from a backup: heartbeat restarts with a higher one",
+		p.Name, generation, n.cfg.Generation)
+	n.life.Exiting = true
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
-	n.log(Info, "Performing heartbeat restart exec.")
-	n.do(Reexec{Saved: Saved{Services: mapList(n.services.Save(), exportService), Maintenance: n.maint, UsedGeneration: generation}})
+	n.log.Infof("Performing heartbeat restart exec.")
+	n.do(Reexec{Saved: Saved{Services: model.Map(n.services.Save(), exportService), Maintenance: Maintenance(n.life.Maintenance), UsedGeneration: generation}})
+}
+
+func (n *Node) withdraw() {
+	n.life.Withdrawn = "another machine is running as " + n.cfg.Node + ", so this one runs no groups; shut down the clone or rename it, then restart heartbeat on " + n.cfg.Node
+	n.log.Critf("%s", n.life.Withdrawn)
+	n.failover.CancelAllFences()
+	n.groups.DropQueued()
+	if n.life.Reloading {
+		n.life.Reloading, n.shutdown.at = false, time.Time{}
+	}
+	n.shutdown.postponed = n.shutdown.postponed || n.life.Stopping()
+	running := slices.DeleteFunc(n.groups.All(), func(g int) bool { return !n.groups.Here[g].State.Runs() })
+	n.services.JobBegins(n.groups.All())
+	n.groups.Enqueue(model.Release, running, false, func([]int) {})
+}
+
+// withdrawnTimers replaces all other timers. The status is not sent, but it still feeds the watchdog.
+func (n *Node) withdrawnTimers() {
+	if n.clock.Due(n.roster.KeepaliveAt) {
+		n.roster.KeepaliveAt = n.clock.Now.Add(n.cfg.Keepalive)
+		n.sendStatus()
+		n.clones.StayVisible()
+		n.witness.StayVisible()
+	}
+	if !n.shutdown.postponed || !n.groups.Jobs.Idle() {
+		return
+	}
+	n.life.Exiting, n.shutdown.at = true, time.Time{}
+	n.do(DisarmWatchdog{})
+	n.do(StopClients{})
+	n.log.Infof("%s Heartbeat shutdown complete.", n.cfg.Node)
+	n.do(Exit{Code: min(len(n.groups.InState(model.GroupStuck)), 1)})
+}
+
+// whileWithdrawn replaces the events that would make this machine act as a member.
+func (n *Node) whileWithdrawn(ev Event) Event {
+	switch ev.(type) {
+	case Stop:
+		n.shutdown.postponed = true
+	case Reload, Standby, FromScript, IsOff:
+		n.log.Warnf("request ignored: %s", n.life.Withdrawn)
+	case WantReset, WitnessSaid, MindKept:
+	default:
+		return ev
+	}
+	return Tick{}
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+
 	"example.org/classicha.git/internal/sim/seeds"
 )
 
@@ -12,7 +14,7 @@ import (
 // milliseconds. With auto_failback off a group that began elsewhere would stay there.
 func TestCommonBoot(t *testing.T) {
 	for seed := range seeds.Size("HB", 20, 100) {
-		for _, wrong := range bootTogether(seed, soundRules) {
+		for _, wrong := range bootTogether(seed, mutation.None) {
 			t.Errorf("seed %d: %s", seed, wrong)
 		}
 	}
@@ -22,7 +24,7 @@ func TestCommonBoot(t *testing.T) {
 func TestMutationsAtCommonBoot(t *testing.T) {
 	needMutations(t)
 	for seed := range uint64(100) {
-		if len(bootTogether(seed, startBeforeHome)) > 0 {
+		if len(bootTogether(seed, mutation.StartBeforeHome)) > 0 {
 			return
 		}
 	}
@@ -30,7 +32,7 @@ func TestMutationsAtCommonBoot(t *testing.T) {
 }
 
 // bootTogether starts the cluster of a seed without any fault and tells what is not where it belongs.
-func bootTogether(seed uint64, m mutation) (wrong []string) {
+func bootTogether(seed uint64, m mutation.Rule) (wrong []string) {
 	w := calmWorld(seed, m, 80*time.Millisecond)
 	w.base.AutoFailback, w.base.Initdead = FailbackOff, 15*time.Second
 	for _, n := range w.nodes {

@@ -2,10 +2,10 @@ package cluster
 
 import (
 	"net/netip"
-	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
@@ -13,17 +13,15 @@ import (
 )
 
 // Failback is the auto_failback setting.
-type Failback uint8
+type Failback model.Failback
 
 const (
-	FailbackLegacy Failback = iota
-	FailbackOn
-	FailbackOff
+	FailbackLegacy = Failback(model.FailbackLegacy)
+	FailbackOn     = Failback(model.FailbackOn)
+	FailbackOff    = Failback(model.FailbackOff)
 )
 
-func (f Failback) String() string {
-	return [...]string{"legacy", "on", "off"}[f]
-}
+func (f Failback) String() string { return model.Failback(f).String() }
 
 // PingNode is a member that only answers ICMP echo.
 type PingNode struct {
@@ -31,31 +29,8 @@ type PingNode struct {
 	Kind string // ping, ping6 or ping_group (alive while any of its hosts answers); "" is ping
 }
 
-func (p PingNode) info() string {
-	if p.Kind == "" {
-		return "ping"
-	}
-	return p.Kind
-}
-
 // Group is one line of haresources.
-type Group struct {
-	Home      string // first word: the node it prefers
-	Key       string // second word
-	Resources []string
-	Name      string // from haext.cf, only for operators (groupnames.go); may be empty
-	Disabled  bool   // haext.cf has a stopped line for it (stopped.go).
-
-	MirrorFirst bool // Its first resource promotes a mirror.
-
-	// IDs has an identity for each resource, which is the same in any line and spelling. It is empty for a resource that
-	// may run on several nodes. Without IDs, only whole lines have an owner.
-	IDs       []string
-	Announced []string // These are the subjects of its announce lines.
-
-	Prefer []string // with three nodes and more: who is next when the home cannot have it
-	Only   bool     // and nobody else
-}
+type Group model.Group
 
 // Config is everything a Node must know. Durations are those of ha.cf after its
 // defaults were applied (heartbeat-config 3).
@@ -170,62 +145,23 @@ type Saved struct {
 // SavedLine is the state of one line of haresources on this node.
 type SavedLine = plan.LineState
 
-// runs reports whether line i, whose key is given, runs on this node.
-func (s *Saved) runs(i int, key string) bool {
-	return slices.Contains(s.Groups, key) && (s.Lines == nil || s.Lines[i].Runs)
-}
-
 // SavedStuck is a group whose stop has failed. Some of it may be stopped, so it must not pass for running.
 type SavedStuck failedops.SavedStuck
 
-func (c *Config) groupsOf(home string) (own []int) {
-	for i, g := range c.Groups {
-		if g.Home == home {
-			own = append(own, i)
-		}
-	}
-	return own
-}
-
-func (c *Config) groupsNotOf(home string) (foreign []int) {
-	for i, g := range c.Groups {
-		if g.Home != home {
-			foreign = append(foreign, i)
-		}
-	}
-	return foreign
-}
-
 // Class is the original's view of what a node holds: two bits, seen from that node.
-type Class uint8
+type Class model.Class
 
 const (
-	HoldNone    Class = 0
-	HoldLocal   Class = 1
-	HoldForeign Class = 2
-	HoldAll     Class = 3
+	HoldNone    = Class(model.HoldNone)
+	HoldLocal   = Class(model.HoldLocal)
+	HoldForeign = Class(model.HoldForeign)
+	HoldAll     = Class(model.HoldAll)
 )
 
-func (c Class) String() string {
-	return [...]string{"none", "local", "foreign", "all"}[c&3]
-}
+func (c Class) String() string { return model.Class(c).String() }
 
 // ParseClass reads a value of rsc_hold or an argument of hb_standby; failback is foreign.
 func ParseClass(s string) (Class, bool) {
-	switch s {
-	case "none":
-		return HoldNone, true
-	case "local":
-		return HoldLocal, true
-	case "foreign", "failback":
-		return HoldForeign, true
-	case "all":
-		return HoldAll, true
-	}
-	return HoldNone, false
-}
-
-// swap turns a class seen from one of two nodes into the same class seen from the other.
-func (c Class) swap() Class {
-	return c&HoldLocal<<1 | c&HoldForeign>>1
+	class, ok := model.ParseClass(s)
+	return Class(class), ok
 }

@@ -1,6 +1,8 @@
 package cluster
 
-import "example.org/classicha.git/heartbeatd/message"
+import (
+	"example.org/classicha.git/heartbeatd/message"
+)
 
 // Event is something that happened outside. Step takes one.
 type Event interface{ event() }

@@ -3,94 +3,16 @@ package cluster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/message"
 )
-
-// fenceControl connects the node with package fencing (heartbeat-wire 13.5, heartbeat-behaviour 9).
-type fenceControl struct {
-	n           *Node
-	loggedDelay time.Duration
-}
-
-// fenceTarget is what this node knows about the fencing of one node, and by it.
-type fenceTarget struct {
-	fencing.Target
-	fencedAt  time.Time // when this node fenced it in its current death; zero: it did not
-	heardAt   time.Time // If it is after fencedAt, the first status since then arrived at this time.
-	fencedGen uint64    // the incarnation that was fenced; 0: it was never heard
-	targets   []string  // the nodes that it is fencing, according to its last status
-
-	cutOff      bool // This node lost its clients together with that node.
-	declaredOff bool // The operator has confirmed its current death.
-}
 
 func (o outlet) Fence(node string, id uint64)      { o.n.do(Fence{Node: node, ID: id}) }
 func (o outlet) ProbeFence(node string, id uint64) { o.n.do(ProbeFence{Node: node, ID: id}) }
 func (o outlet) PowerOn(node string, id uint64)    { o.n.do(PowerOn{Node: node, ID: id}) }
 func (o outlet) AbortFence(node string)            { o.n.do(AbortFence{Node: node}) }
-
-func (n *Node) initFencing() {
-	for _, p := range n.others {
-		p.fencing.Target = fencing.NewTarget(p.name, outlet{n})
-	}
-}
-
-func (f *fenceControl) next() time.Time {
-	var t earliest
-	for _, p := range f.n.others {
-		if op := p.Fence(); op.Waits() {
-			t.add(op.RetryAt)
-		}
-		t.add(p.fencing.Next())
-	}
-	return t.at
-}
-
-// start requests a fence operation against p, or takes the next step of the pending one.
-func (f *fenceControl) start(p *peer) {
-	n := f.n
-	op := p.RequestFence(n.now)
-	if op.Running && op.Generation == p.Generation() {
-		return
-	}
-	d := f.decide(p)
-	p.fencing.Advance(n.now, op, d, p.Generation())
-	if d.Verdict == arbiter.CancelFence {
-		p.Apply(member.FenceEnded)
-	}
-}
-
-func (n *Node) fenceDone(ev FenceDone) {
-	p := n.otherNode(ev.Node)
-	if p == nil {
-		return
-	}
-	p.fencing.CallEnded(n.now, ev.ID, fencing.Result{OK: ev.OK, Off: ev.Off, TimedOut: ev.Result == FenceTimedOut})
-	n.fence.resumeStop() // This comes first, so that no failover begins on a node that is about to stop.
-	op := p.Fence()
-	if !op.AgentRuns() || (op.ID != ev.ID && !n.mutated(believeAnyFence)) {
-		return
-	}
-	outcome := op.AgentEnded(n.now, ev.OK)
-	if outcome != fencing.Undecided {
-		n.send(message.New("t", "stonith", "node", p.name, "result", ev.word(), extension+"_gen", hex(op.Generation)))
-	}
-	switch outcome {
-	case fencing.Undecided, fencing.DefenceFailed:
-	case fencing.GivenUp:
-		n.log(Warn, "STONITH of %s failed: fencing is not retried, because the node holds no groups", p.name)
-		p.Apply(member.FenceEnded)
-	case fencing.FailedFirst, fencing.FailedAgain:
-		n.tellReset(p, outcome == fencing.FailedAgain, ev.word())
-		n.log(Error, "STONITH of %s failed.  Retrying...", p.name)
-	case fencing.Confirmed:
-		n.tellReset(p, op.Failed, ev.word())
-		n.fence.fenced(p, op.Generation)
-	}
-}
 
 // FenceTimedOut is the Result of a FenceDone whose command may still take effect.
 const FenceTimedOut = "timeout"
@@ -106,112 +28,105 @@ func (ev FenceDone) word() string {
 	return ev.Result
 }
 
-// fenced starts the failover after the given incarnation of p is known to have ended.
-func (f *fenceControl) fenced(p *peer, generation uint64) {
-	n := f.n
-	p.Apply(member.FenceEnded)
-	if n.shutdown.phase != running {
-		n.log(Info, "Resource takeover cancelled - shutdown in progress.")
-		return
-	}
-	if !p.declaredDead() {
-		if p.Generation() != generation {
-			// It is back in a new run: its own start settles who runs what.
-			n.policy.wasReset(p, generation)
-			return
-		}
-		// Its last packets were sent before the reset.
-		n.members.becomeDead(p)
-	}
-	if p.Generation() != generation {
-		f.start(p) // another node told us of a later run
-		return
-	}
-	again := p.fencedHere() && p.runsNothing()
-	p.fencing.fencedGen, p.fencing.fencedAt = p.Generation(), n.now
-	for _, m := range n.tracked() {
-		m.Fenced(n.now)
-	}
-	n.do(WasReset{Node: p.name})
-	if again {
-		return // a start that failed wanted it: trying that anew would reset the node for ever, while it boots
-	}
-	if n.handsOff() && (!n.votes() || !n.quorum.needsVoteAgainst(p)) {
-		return // The end of maintenance mode decides about the failover.
-	}
-	n.inherit(p)
-}
-
-// wantReset fences a dead node for the sake of a mirror, whether or not it holds groups.
-func (n *Node) wantReset(p *peer) {
-	if p == nil || !p.failed() || p.isLeft() || n.fencePending(p) || !n.fence.evidence(p).ProtectsMirror() {
-		return
-	}
-	if n.fence.resetInThisDeath(p) {
-		n.do(WasReset{Node: p.name})
-		return
-	}
-	n.log(Info, "fencing node %s although it holds no groups: its copy of a mirrored disk must not be used", p.name)
-	n.fence.start(p)
-}
-
-// enabled reports whether this node has a fence device and is managing resources at the moment.
-func (f *fenceControl) enabled() bool {
-	n := f.n
-	active := n.commUp && n.shutdown.phase == running && !n.handsOff()
-	return active && n.cfg.Fencing && !n.cfg.NoResources
-}
-
-// resetCounts is how long a reset tells that a node does nothing. It may boot behind the same
-// broken links, where we do not hear it, and have its drbd connected and lost again; hardly a machine
-// does that sooner. A promotion that is tried again and again should not reset it each time.
-const resetCounts = 10 * time.Second
-
-// fencedHere reports whether this node has fenced the current incarnation of p since it last declared it dead.
-func (p *peer) fencedHere() bool {
-	return !p.fencing.fencedAt.IsZero() && p.fencing.fencedGen == p.Generation()
-}
-
-// resetInThisDeath: p is dead, was reset since, and cannot have booted since.
-func (f *fenceControl) resetInThisDeath(p *peer) bool {
-	return p.declaredDead() && p.fencedHere() && f.n.now.Sub(p.fencing.fencedAt) < resetCounts
-}
-
-func (n *Node) fenceTimers() {
-	for _, p := range n.others {
-		if p.fencing.Abortable() && n.fence.evidence(p).Aborts() {
-			p.fencing.Abort(p.Fence())
-		}
-		if n.handsOff() && !p.fencedHere() { // The start of maintenance mode may have cancelled what dopd has requested.
-			n.wantReset(p)
-		}
-		if op := p.Fence(); op.Waits() && n.due(op.RetryAt) {
-			n.fence.start(p)
-		}
-		n.fence.watchPower(p)
-	}
-}
-
-// fencePending: a reset of p runs or waits.
-func (n *Node) fencePending(p *peer) bool { return p.Fence() != nil }
-
 // returnedAfterPartition: heartbeat-wire 14. A real 3.0.6 node gives everything up and
 // restarts itself; two of ours settle it group by group and the services go on.
-func (n *Node) returnedAfterPartition(p *peer, m *message.Message) {
-	n.log(Crit, "Cluster node %s returning after partition.", p.name)
-	n.log(Info, "For information on cluster partitions, See URL: http://linux-ha.org/wiki/Split_Brain")
-	n.log(Warn, "Deadtime value may be too small.")
-	n.log(Info, "See FAQ for information on tuning deadtime.")
-	n.log(Info, "URL: http://linux-ha.org/wiki/FAQ#Heavy_Load")
-	n.alerts.Returned(n.alertSnapshot(), p.index, seqOf(m))
-	if n.shutdown.phase == running {
-		n.policy.returned(p)
+func (n *Node) returnedAfterPartition(p *roster.Peer, m *message.Message) {
+	n.log.Critf("Cluster node %s returning after partition.", p.Name)
+	n.log.Infof("For information on cluster partitions, See URL: http://linux-ha.org/wiki/Split_Brain")
+	n.log.Warnf("Deadtime value may be too small.")
+	n.log.Infof("See FAQ for information on tuning deadtime.")
+	n.log.Infof("URL: http://linux-ha.org/wiki/FAQ#Heavy_Load")
+	n.alerts.Returned(n.alertSnapshot(), p.Index, model.SeqOf(m))
+	if !n.life.Stopping() {
+		n.policy.PeerReturned(p)
 	}
 }
 
-// cancelAllFences abandons every pending fence operation.
-func (n *Node) cancelAllFences() {
-	for _, p := range n.others {
-		p.Apply(member.FenceEnded)
+// PowerOn switches on a node that ProbeFence has found off. FenceDone ends it.
+type PowerOn Fence
+
+func (PowerOn) action() {}
+
+// requestStop begins a graceful stop, or postpones it until the fencing of a live peer has ended.
+func (n *Node) requestStop() {
+	p := n.failover.FencedTaker()
+	if p == nil || n.life.Stopping() {
+		n.shutdown.postponed = false
+		n.beginShutdown()
+		return
+	}
+	if !n.shutdown.postponed {
+		n.log.Warnf("shutdown delayed: %s is being fenced and must not take over; the groups keep running until the fencing has ended", p.Name)
+	}
+	n.shutdown.postponed, n.life.Reloading, n.shutdown.at = true, false, time.Time{}
+}
+
+// resumeStop begins a postponed stop as soon as that is possible.
+func (n *Node) resumeStop() {
+	if n.shutdown.postponed && n.life.Withdrawn == "" {
+		n.requestStop()
+	}
+}
+
+// viewFencing marks the nodes that are being fenced. The fencing node itself has the warning fence_pending.
+func (n *Node) viewFencing(v *View) {
+	for i, p := range n.roster.Nodes {
+		by := n.failover.FencerOf(p)
+		if by == nil {
+			continue
+		}
+		v.Nodes[i].FencedBy = by.Name
+		if p.Alive() && !p.FencePending() {
+			v.addTrouble(Trouble{Node: p.Name, Kind: "node_being_fenced", Subject: p.Name,
+				Text: p.Name + " is being fenced by " + by.Name + ": no group is switched over to it until the fencing has ended"})
+		}
+	}
+}
+
+// addTrouble shows a problem on this node only.
+func (v *View) addTrouble(t Trouble) {
+	v.Troubles, v.Warnings = append(v.Troubles, t), append(v.Warnings, t.Text)
+}
+
+// FenceTime reports how long this node's fence devices need to cut the power of a node.
+type FenceTime struct {
+	Node string
+	Took time.Duration
+}
+
+func (FenceTime) event() {}
+
+// ResetLied tells that a node lives although its last Fence ended with OK.
+type ResetLied struct{ Node string }
+
+func (ResetLied) action() {}
+
+// CheckOff returns the evidence against an operator's claim that a node is powered off, or nil if there is none.
+func (n *Node) CheckOff(node string) error { return n.failover.CheckOff(node) }
+
+// declareOff applies the operator's confirmation that a node is powered off. It replaces the witness's vote,
+// and completes a fencing that the fence device cannot.
+func (n *Node) declareOff(node string) {
+	if err := n.failover.CheckOff(node); err != nil {
+		n.log.Warnf("%v", err)
+		return
+	}
+	p := n.roster.ByName[node]
+	if loss := WorstLoss(n.View().Groups); loss.Text != "" {
+		n.log.Warnf("the operator has accepted a loss of data: %s", loss.Text)
+	}
+	n.failover.ConfirmOff(p)
+}
+
+// WaitForever is wait_for_peer forever, and more than any other time.
+const WaitForever = settings.WaitForever
+
+func (n *Node) viewPeerWait(v *View) {
+	for _, p := range n.roster.Others {
+		if p.Status != model.StatusDead || !n.failover.Awaits(p) {
+			continue
+		}
+		idle := len(n.groups.InState(model.GroupStopped)) > 0
+		v.addTrouble(Trouble{Node: p.Name, Kind: "waiting_for_peer", Subject: p.Name, Text: n.failover.WaitText(p, "on "+n.cfg.Node), Critical: idle && len(n.roster.Nodes) == 2}.advise(v.advice(p)))
 	}
 }

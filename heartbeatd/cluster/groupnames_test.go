@@ -38,7 +38,7 @@ func TestCleanupTakesGroupName(t *testing.T) {
 		"db": {"drbddisk::r0", "pg"}, "web": {"web", "10.0.0.3"}, "drbddisk::r0": {"drbddisk::r0"}, "": {""}, "nothing": nil, "r0": {"drbddisk::r0", "pg"},
 		"10.0.0.3": {"10.0.0.3"}, "10.0.0.4": {"10.0.0.4/24", "mail"},
 	} {
-		if got := c.cleanupWords(typed); !slices.Equal(got, want) {
+		if got := cleanupWords(importConfig(&c), typed); !slices.Equal(got, want) {
 			t.Errorf("hb_cleanup %s means %q, want %q", typed, got, want)
 		}
 	}

@@ -1,118 +1,50 @@
 package cluster
 
-import "slices"
+import (
+	"cmp"
+	"slices"
 
-// jobs runs the scripts of groups. The jobs of one group run in the order in which they were requested, so that a
-// release never overtakes the start that it has to undo. schedule.go decides which jobs run side by side.
-type jobs struct {
-	gate    startGate
-	queue   []*job
-	running []*job
-	counts  map[int]int // For each group, this is the number of its queued and running jobs.
-	lastID  uint64
-	exit    int // of the script that failed in the job that ended last
-}
+	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/message"
+)
 
-type job struct {
-	id      uint64
-	kind    JobKind
-	groups  []int
-	taking  bool
-	direct  bool
-	waited  bool // for the quorum
-	from    int  // Restart: the first resource, and the monitor that wants it
-	monitor int
-	done    func(failed []int)
-	still   func() bool              // nil, or asked when its turn comes: false drops the groups
-	admit   func(groups []int) []int // nil, or called when its turn comes: it returns the groups whose scripts may run
-	empty   []int                    // Release: groups that do not run; their scripts are called all the same
-	delays  []int                    // Later jobs of these groups wait for this one too.
-	alone   bool                     // No other job runs beside this one.
-	start   []int                    // Adapt: these resources of the group are started.
-}
-
-func (j *jobs) idle() bool { return len(j.running) == 0 && len(j.queue) == 0 }
-
-// releasing: something is being stopped, or will be.
-func (j *jobs) releasing() bool { return len(j.letting()) > 0 }
-
-// letting is the groups that are being stopped, or will be.
-func (j *jobs) letting() (groups []int) {
-	for _, q := range slices.Concat(j.running, j.queue) {
-		if q.kind == Release {
-			groups = append(groups, q.groups...)
-		}
-	}
-	return groups
-}
-
-// forget lets starts that have not begun leave out groups that belong to another node by now.
-func (j *jobs) forget(groups []int) {
-	j.gate.cancel(groups)
-	for _, q := range j.queue {
-		if q.kind == Acquire {
-			j.count(q, -1)
-			q.groups = slices.DeleteFunc(slices.Clone(q.groups), func(g int) bool { return slices.Contains(groups, g) })
-			j.count(q, 1)
-		}
-	}
-}
-
-func (n *Node) groupChanged(ev GroupChanged) {
-	if ev.Group >= 0 && ev.Group < len(n.here) && len(n.jobs.running) > 0 {
-		n.here[ev.Group].moves(ev.State)
-	}
-}
-
-// queueJob asks for a job; done is called in the Step in which it ended.
-func (n *Node) queueJob(kind JobKind, groups []int, taking bool, done func(failed []int)) *job {
-	switch {
-	case kind == Release:
-		n.jobs.gate.cancel(groups)
-	case n.withdrawn != "":
-		groups = nil // A withdrawn machine does not restart, restore or adapt anything either.
-	}
-	n.jobs.lastID++
-	j := &job{id: n.jobs.lastID, kind: kind, groups: groups, taking: taking, done: done}
-	if kind == Release {
-		j.admit = n.spareRepairs
-	}
-	n.jobs.queue = append(n.jobs.queue, j)
-	n.jobs.count(j, 1)
-	return j
-}
+// This file connects the node with package failedops, which keeps failed starts and stops visible.
 
 // startJob begins the jobs whose turn has come. A job without groups ends at once.
 func (n *Node) startJob() {
-	if n.stopping {
+	if n.life.Exiting {
 		return
 	}
-	defer n.jobs.gate.logReasons()
-	if n.jobs.idle() || n.independent() {
-		n.jobs.gate.startDeferred()
+	defer n.gate.LogReasons()
+	if n.groups.Jobs.Idle() || n.groups.Independent() {
+		n.gate.StartDeferred()
 	}
-	for !n.stopping {
-		j := n.nextJob()
+	for !n.life.Exiting {
+		j := n.groups.NextJob(n.gate.HoldsBack)
 		if j == nil {
 			return
 		}
-		if n.shutdown.phase == lingering && j.kind == Release {
+		if n.life.Phase == lifecycle.Lingering && j.Kind == model.Release {
 			// The end has stopped what it could, and said so. The rest is not free for being asked for again.
-			j.done(slices.DeleteFunc(slices.Clone(j.groups), func(g int) bool { return !n.here[g].state.runs() }))
+			j.Done(slices.DeleteFunc(slices.Clone(j.Groups), func(g int) bool { return !n.groups.Here[g].State.Runs() }))
 			n.drainLoop()
 			continue
 		}
-		if j.still != nil && !j.still() {
-			j.groups = nil
+		if j.StillWanted != nil && !j.StillWanted() {
+			j.Groups = nil
 		}
-		if j.admit != nil {
-			j.groups = j.admit(j.groups)
+		if j.Admit != nil {
+			j.Groups = j.Admit(j.Groups)
 		}
 		switch {
-		case n.jobsSuspended():
-			n.notNow(j)
-		case len(j.groups) == 0 && (j.kind != Adapt || j.admit != nil):
-			j.done(nil)
+		case n.life.JobsSuspended():
+			n.groups.Skip(j)
+		case len(j.Groups) == 0 && (j.Kind != model.Adapt || j.Admit != nil):
+			j.Done(nil)
 		default:
 			n.runJob(j)
 			continue
@@ -121,95 +53,218 @@ func (n *Node) startJob() {
 	}
 }
 
-func (n *Node) runJob(j *job) {
-	n.jobs.begin(j)
-	s := GroupStarting
-	if j.kind == Release {
-		s = GroupStopping
+func (n *Node) runJob(j *groups.Job) {
+	n.groups.Jobs.Begin(j)
+	s := model.GroupStarting
+	if j.Kind == model.Release {
+		s = model.GroupStopping
 	}
-	for _, g := range j.groups {
-		n.here[g].parked = false
-		if j.kind == Release && !n.here[g].state.runs() && !n.mutated(stopCounts) {
-			j.empty = append(j.empty, g)
+	for _, g := range j.Groups {
+		n.groups.Here[g].Parked = false
+		if j.Kind == model.Release && !n.groups.Here[g].State.Runs() && !n.cfg.Mutated(mutation.StopCounts) {
+			j.Empty = append(j.Empty, g)
 		}
-		if j.kind == Release || n.here[g].state != GroupRunning {
-			n.here[g].moves(s)
+		if j.Kind == model.Release || n.groups.Here[g].State != model.GroupRunning {
+			n.groups.Here[g].SetState(s)
 		}
 	}
-	if !n.mutated(watchWhatMoves) && !n.mutated(restartUnasked) {
-		n.services.JobBegins(j.groups)
+	if !n.cfg.Mutated(mutation.WatchWhatMoves) && !n.cfg.Mutated(mutation.RestartUnasked) {
+		n.services.JobBegins(j.Groups)
 	}
-	n.strays.JobBegins(j.groups)
-	if p := n.partner(); p != nil && j.kind == Acquire {
-		p.vote.overlap.startedAfter = p.LastReceived()
+	n.strays.JobBegins(j.Groups)
+	if p := n.roster.Partner(); p != nil && j.Kind == model.Acquire {
+		n.votes.Of(p).Overlap.StartedAfter = p.LastReceived()
 	}
-	run := Run{Job: j.id, Kind: j.kind, Groups: j.groups, Taking: j.taking, Direct: j.direct, From: j.from,
-		Kill: n.services.Killable(j.groups), Start: j.start, Absent: n.absentIn(j.groups)}
-	if j.kind == Acquire {
-		run.More = j.taking && n.independent() && slices.ContainsFunc(n.jobs.queue, func(q *job) bool { return q.taking })
-		run.Keep = n.keepable(j.groups)
+	run := Run{Job: j.ID, Kind: JobKind(j.Kind), Groups: j.Groups, Taking: j.Failover, Direct: j.Direct, From: j.From,
+		Kill: n.services.Killable(j.Groups), Start: j.Start, Absent: n.groups.AbsentIn(j.Groups)}
+	if j.Kind == model.Acquire {
+		run.More = j.Failover && n.groups.Independent() && slices.ContainsFunc(n.groups.Jobs.Queue, func(q *groups.Job) bool { return q.Failover })
+		run.Keep = n.recovery.MayRunInPart(j.Groups)
 	}
-	run.KillAfter = n.killTimes(run)
+	run.KillAfter = n.recovery.KillTimes(j, run.Kill)
 	n.do(run)
 }
 
 func (n *Node) jobDone(ev JobDone) {
-	j := n.jobs.withID(ev.Job)
+	j := n.groups.Jobs.WithID(ev.Job)
 	if j == nil {
 		return
 	}
-	n.jobs.end(j)
-	n.jobs.exit = ev.Exit
+	n.groups.Jobs.End(j)
+	n.groups.Jobs.Exit = ev.Exit
 	defer n.noteStarts(j, ev)
-	if j.kind == Restore { // whatever came of it, the group runs
-		n.addresses.Restored(j.groups[0], len(ev.Failed) == 0, ev.Reason)
+	if j.Kind == model.Restore { // whatever came of it, the group runs
+		n.addresses.Restored(j.Groups[0], len(ev.Failed) == 0, ev.Reason)
 		return
 	}
-	if j.kind == Restart { // and so it does after this one
-		n.services.Restarted(j.monitor, j.from, len(ev.Failed) == 0, ev.Reason)
+	if j.Kind == model.Restart { // and so it does after this one
+		n.services.Restarted(j.Monitor, j.From, len(ev.Failed) == 0, ev.Reason)
 		return
 	}
-	if n.mutated(stuckIsReleased) && j.kind == Release {
+	if n.cfg.Mutated(mutation.StuckIsReleased) && j.Kind == model.Release {
 		ev.Failed = nil
 	}
-	good, bad := GroupRunning, GroupFailed
-	switch j.kind {
-	case Release:
-		good, bad = GroupStopped, GroupStuck
-	case Adapt:
-		bad = GroupRunning // what ran before goes on
+	good, bad := model.GroupRunning, model.GroupFailed
+	switch j.Kind {
+	case model.Release:
+		good, bad = model.GroupStopped, model.GroupStuck
+	case model.Adapt:
+		bad = model.GroupRunning // what ran before goes on
 	}
-	for _, g := range j.groups {
-		n.here[g].become(good, "")
-		if j.kind != Adapt {
-			n.here[g].interrupted = false
+	for _, g := range j.Groups {
+		n.groups.Here[g].Set(good, "")
+		if j.Kind != model.Adapt {
+			n.groups.Here[g].Interrupted = false
 			n.services.Completed(g)
 		}
 	}
 	for _, g := range ev.Failed {
-		if g >= 0 && g < len(n.here) {
-			n.here[g].become(bad, ev.Reason)
-			n.here[g].failed = failure{n.now, ev.Reason}
-			if bad == GroupFailed && !n.shutdown.halt { // A cancelled promotion must not count against this node.
+		if g >= 0 && g < len(n.groups.Here) {
+			n.groups.Here[g].Set(bad, ev.Reason)
+			n.groups.Here[g].Failed = groups.Failure{At: n.clock.Now, Reason: ev.Reason}
+			if bad == model.GroupFailed && !n.life.Halting { // A cancelled promotion must not count against this node.
 				n.services.StartFailed(g)
-				n.here[g].retry.failed(n.now)
+				n.groups.Here[g].Retry.Failed(n.clock.Now)
 			}
 		}
 	}
 	for _, g := range ev.Stuck {
-		n.here[g].become(GroupStuck, ev.Reason)
+		n.groups.Here[g].Set(model.GroupStuck, ev.Reason)
 	}
 	for _, p := range ev.Parts {
 		n.services.StartedInPart(p.Group, p.From, ev.Reason)
 	}
 	n.noteStops(j, ev)
-	n.noteAbsent(j, ev)
-	j.done(ev.Failed)
+	n.groups.NoteAbsent(j, ev.Absent, ev.Exit, ev.Reason)
+	j.Done(ev.Failed)
 }
 
-// runningGroups lists the groups that run here, to be announced again.
-func (n *Node) runningGroups() []int { return n.groupsIn(GroupRunning) }
+// initHere takes over the groups that run already.
+func (n *Node) initHere(saved Saved) {
+	for i, g := range n.cfg.Groups {
+		if saved.Lines != nil && saved.Lines[i].Parked {
+			n.groups.Here[i].Parked = true
+		} else if saved.Lines != nil && saved.Lines[i].Stopped {
+			n.groups.StoppedByHand([]int{i})
+		}
+		if !importSaved(saved).Runs(i, g.Key) || n.cfg.NoResources {
+			continue
+		}
+		n.groups.Here[i].Set(model.GroupRunning, "")
+		if saved.Lines != nil {
+			n.groups.Here[i].Absent = slices.Clone(saved.Lines[i].Absent)
+		}
+		for _, s := range saved.Stuck {
+			if s.Group == g.Key {
+				n.groups.Here[i].Set(model.GroupStuck, s.Reason)
+				n.groups.Here[i].Failed = groups.Failure{At: s.Time, Reason: s.Reason}
+			}
+		}
+	}
+}
 
-// jobsSuspended reports whether maintenance mode forbids running resource scripts. A daemon that is stopping is exempt,
-// because it must stop its groups if a peer would take them over.
-func (n *Node) jobsSuspended() bool { return n.handsOff() && n.shutdown.phase == running }
+// savedStuck is what initHere has to be told of failed stops.
+func (n *Node) savedStuck() (list []SavedStuck) {
+	if n.cfg.Mutated(mutation.ForgetStuck) {
+		return nil
+	}
+	for _, g := range n.groups.InState(model.GroupStuck) {
+		list = append(list, SavedStuck{Group: n.cfg.Groups[g].Key, Time: n.groups.Here[g].Failed.At, Reason: n.groups.Here[g].Reason})
+	}
+	return list
+}
+
+// initInterrupted marks the groups of Saved.Interrupted. A failed stop is the more specific state, and stays.
+func (n *Node) initInterrupted(saved Saved) {
+	for g, group := range n.cfg.Groups {
+		if h := &n.groups.Here[g]; h.State == model.GroupRunning && slices.Contains(saved.Interrupted, group.Key) {
+			h.Set(model.GroupStarting, "")
+			h.Interrupted = true
+		}
+	}
+}
+
+// SavedFailedStop is a failed stop that is still reported after a restart in place.
+type SavedFailedStop struct {
+	Node string
+	SavedStuck
+}
+
+// noteStarts records the results of the starts in a job that has ended.
+func (n *Node) noteStarts(j *groups.Job, ev JobDone) {
+	for _, g := range j.Groups {
+		switch inPart := n.services.InPart(g); {
+		case j.Kind == model.Acquire && (slices.Contains(ev.Failed, g) || inPart):
+			n.failedOps.StartFailed(n.clock.Now, g, ev.Reason)
+			n.groups.Here[g].Precondition = n.recovery.PreconditionOf(g, ev.Faulty)
+		case j.Kind == model.Acquire, n.groups.Here[g].State == model.GroupRunning && !inPart:
+			n.groups.Here[g].Precondition = groups.PreconditionMet
+			n.failedOps.Started(g)
+		}
+	}
+}
+
+// noteStops records the results of the stops in a job that has ended.
+func (n *Node) noteStops(j *groups.Job, ev JobDone) {
+	failed := ev.Stuck
+	if j.Kind == model.Release {
+		failed = ev.Failed
+		for _, g := range j.Groups {
+			n.failedOps.Stopped(g)
+		}
+	}
+	for _, g := range failed {
+		if g < 0 || g >= len(n.groups.Here) {
+			continue
+		}
+		n.failedOps.StopFailed(n.clock.Now, g, ev.Reason)
+		if n.life.Stopping() { // alertTimers looks for no changes on a node that is stopping.
+			n.alerts.RaiseFailure(n.alertSnapshot(), g)
+		}
+	}
+}
+
+// fencingEndsStops handles the message by which any node, also this one, reports the result of a fencing.
+func (n *Node) fencingEndsStops(m *message.Message) {
+	if node := slices.Index(n.cfg.Nodes, m.Get("node")); node >= 0 && m.Get("result") == "OK" {
+		n.failedOps.ClearPeer(node)
+	}
+}
+
+func (n *Node) viewFailedStops(v *View) {
+	failures, troubles := n.failedOps.Stops()
+	v.Failures = append(v.Failures, model.Map(failures, exportFailure)...)
+	for _, t := range troubles {
+		v.addTrouble(Trouble(t))
+	}
+}
+
+// FailureView is the last failure of a group or of a monitored resource on a node, while it counts.
+type FailureView failedops.FailureView
+
+// failures is what failed, of a view that has the groups and the checks.
+func (n *Node) failures(v *View) []FailureView {
+	list := []FailureView{}
+	for i, g := range v.Groups {
+		nodes, op := g.FailedOn, "start"
+		switch {
+		case g.State == model.GroupStuck.String():
+			nodes, op = []string{g.Owner}, "stop"
+		case g.State == model.GroupFailed.String() && len(nodes) == 0:
+			nodes = []string{cmp.Or(g.Owner, n.cfg.Node)}
+		}
+		for _, name := range nodes {
+			f := FailureView{Node: name, Group: g.Key, Op: op}
+			if name == n.cfg.Node {
+				f.Time, f.Reason = n.groups.Here[i].Failed.At, n.groups.Here[i].Failed.Reason
+			}
+			list = append(list, f)
+		}
+	}
+	for _, c := range v.Checks {
+		if c.FailCount > 0 || c.Failing() {
+			list = append(list, FailureView{Time: c.Failed, Node: c.Node, Group: c.Group, Resource: c.Resource, Op: "monitor", Reason: c.Reason})
+		}
+	}
+	return list
+}

@@ -4,7 +4,13 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
+
+// This file is about a heartbeat that is stopped in maintenance: its services go on, and the other nodes leave them
+// alone until it is there again, or until somebody takes them over by hand.
 
 // This file is hb_maint. A node in maintenance starts, stops and monitors nothing, takes nothing over and gives
 // nothing away; it goes on telling that it lives and what it holds. Only a person ends that. Then each group that it
@@ -51,151 +57,215 @@ func (MaintainDone) action() {}
 
 const fieldMaintenance = "hbd_maint"
 
-// handsOff: this node is in maintenance.
-func (n *Node) handsOff() bool { return n.maint.On() && !n.mutated(workInMaintenance) }
-
 func (n *Node) maintain(ev Maintain) {
 	done := MaintainDone{ID: ev.ID}
-	switch on := n.maint.On(); {
+	switch on := n.life.Maintenance.On(); {
 	case n.cfg.NoResources:
 		done.Refused = "heartbeat was started with -M and manages no resources"
-	case n.shutdown.phase != running:
+	case n.life.Stopping():
 		done.Refused = "heartbeat is stopping"
 	case ev.On && on:
 		if ev.Reason != "" {
-			done.Changed = ev.Reason != n.maint.Reason
-			n.maint.Reason = ev.Reason
+			done.Changed = ev.Reason != n.life.Maintenance.Reason
+			n.life.Maintenance.Reason = ev.Reason
 		}
-	case ev.On && (!n.jobs.idle() || n.policy.moving()):
+	case ev.On && (!n.groups.Jobs.Idle() || n.policy.Moving()):
 		done.Busy = true
 	case !ev.On && on && !n.compareBeforeEnd(&done):
 	case ev.On != on:
 		done.Changed = true
 		if on {
-			n.shutdown.resumeStopTime()
+			n.votes.ResumeStopTime()
 		}
-		n.maint = Maintenance{}
+		n.life.Maintenance = maintenance.Mode{}
 		if ev.On {
-			n.maint = Maintenance{Since: n.now, Reason: ev.Reason}
+			n.life.Maintenance = maintenance.Mode{Since: n.clock.Now, Reason: ev.Reason}
 		}
 	}
-	done.Now, done.Holds, done.Unaware = n.maint, n.saved(), n.unaware()
-	done.Unconfirmed = n.maint.On() && !n.statusConfirmed(n.maint.Since.Add(time.Nanosecond)) // mustStop needs a later status
+	done.Now, done.Holds, done.Unaware = Maintenance(n.life.Maintenance), n.saved(), n.roster.WithoutMaintenance()
+	done.Unconfirmed = n.life.Maintenance.On() && !n.votes.StatusConfirmed(n.life.Maintenance.Since.Add(time.Nanosecond)) // mustStop needs a later status
 	n.do(done)
 	switch {
 	case done.Changed && !ev.On:
 		n.alert(Alert{Event: AlertMaintenanceOff, Node: n.cfg.Node, Reason: "maintenance mode on " + n.cfg.Node + " has ended"})
 		n.endMaintenance()
 	case done.Changed && n.reminder.Next().IsZero():
-		n.alert(Alert{Event: AlertMaintenanceOn, Node: n.cfg.Node, Reason: n.maintenanceText(n.self)})
+		n.alert(Alert{Event: AlertMaintenanceOn, Node: n.cfg.Node, Reason: n.roster.MaintenanceText(n.roster.Self)})
 		n.beginMaintenance()
 	}
 }
 
 func (n *Node) beginMaintenance() {
-	n.reminder.Start(n.now)
-	n.log(Warn, "%s: heartbeat does not start, stop, monitor or take over anything on this node until you run \"hb_maint off\"", n.maintenanceText(n.self))
-	n.cancelAllFences()
+	n.reminder.Start(n.clock.Now)
+	n.log.Warnf("%s: heartbeat does not start, stop, monitor or take over anything on this node until you run \"hb_maint off\"", n.roster.MaintenanceText(n.roster.Self))
+	n.failover.CancelAllFences()
 	n.ipfail.Cancel()
-	n.policy.rest()
+	n.policy.BeginMaintenance()
 }
 
 func (n *Node) endMaintenance() {
-	n.log(Info, "maintenance mode on %s has ended: starting the resources that this node holds and that are not running", n.cfg.Node)
+	n.log.Infof("maintenance mode on %s has ended: starting the resources that this node holds and that are not running", n.cfg.Node)
 	n.reminder.Stop()
 	n.strays.ProbeSoon()
 	n.sendStatus()
-	if n.adaptLater != nil {
-		n.adaptLater()
-		n.adaptLater = nil
-	}
-	if !n.commUp {
-		n.policy.asFound()
+	n.edits.ApplyPostponed()
+	if !n.life.Joined {
+		n.policy.HoldRunning()
 		return
 	}
-	n.policy.resume()
-	for _, p := range n.others {
+	n.policy.EndMaintenance()
+	for _, p := range n.roster.Others {
 		if p.State().Unfenced() {
-			n.recover(p)
+			n.failover.PeerDied(p)
 		}
 	}
-}
-
-func (n *Node) maintenanceText(p *peer) string {
-	m := p.picture.maint
-	if p == n.self {
-		m = n.maint
-	}
-	return maintenance.Mode(m).Describe(p.name)
-}
-
-// notNow ends a job that would have begun in maintenance. What runs cannot be given up.
-func (n *Node) notNow(j *job) {
-	var stay []int
-	for _, g := range j.groups {
-		if j.kind == Release && n.here[g].state != GroupStopped {
-			stay = append(stay, g)
-		}
-	}
-	j.done(stay)
-}
-
-// unaware is the living nodes that do not tell whether they are in maintenance: Heartbeat 3.0.6, or an earlier release.
-func (n *Node) unaware() (names []string) {
-	for _, p := range n.others {
-		if p.alive() && !p.knowsMaint {
-			names = append(names, p.name)
-		}
-	}
-	return names
 }
 
 // hearMaintenance takes what p told.
-func (n *Node) hearMaintenance(p *peer, field string) {
-	was, pic := p.picture.maint, &p.picture
-	pic.maint, p.knowsMaint = Maintenance(maintenance.Decode(field)), field != ""
-	if pic.maint.Left != was.Left {
+func (n *Node) hearMaintenance(p *roster.Peer, field string) {
+	was, pic := p.Report.Maintenance, &p.Report
+	pic.Maintenance, p.KnowsMaintenance = maintenance.Decode(field), field != ""
+	if pic.Maintenance.Left != was.Left {
 		n.rememberLeft()
 	}
-	switch is := pic.maint; {
+	switch is := pic.Maintenance; {
 	case is.On() && !was.On():
-		n.log(Info, "%s: it neither releases nor takes over groups", n.maintenanceText(p))
+		n.log.Infof("%s: it neither releases nor takes over groups", n.roster.MaintenanceText(p))
 	case is.Left && !was.Left:
-		n.log(Warn, "heartbeat is being stopped on %s in maintenance mode: its services keep running there, and there is no failover", p.name)
+		n.log.Warnf("heartbeat is being stopped on %s in maintenance mode: its services keep running there, and there is no failover", p.Name)
 	case !is.On() && was.On():
-		n.log(Info, "maintenance mode on %s has ended", p.name)
-		if p.active() && n.commUp {
-			n.policy.becameActive(p) // what waited for it
+		n.log.Infof("maintenance mode on %s has ended", p.Name)
+		if p.Active() && n.life.Joined {
+			n.policy.PeerActive(p) // what waited for it
 		}
 	}
 }
 
-// inMaintenance: p keeps its hands off.
-func (p *peer) inMaintenance() bool { return p.picture.maint.On() }
-
 // viewMaintenance tells it of all nodes.
 func (n *Node) viewMaintenance(v *View) {
-	v.Maintenance = n.maint.On()
+	v.Maintenance = n.life.Maintenance.On()
 	for i := range v.Nodes {
-		p := n.byName[v.Nodes[i].Name]
-		m := p.picture.maint
-		if p == n.self {
-			m = n.maint
+		p := n.roster.ByName[v.Nodes[i].Name]
+		m := p.Report.Maintenance
+		if p == n.roster.Self {
+			m = n.life.Maintenance
 		}
 		if !m.On() {
 			continue
 		}
-		v.Nodes[i].Maintenance = &m
-		text := n.maintenanceText(p) + ": heartbeat manages no resources there until you run \"hb_maint off\" on that node"
+		v.Nodes[i].Maintenance = (*Maintenance)(&m)
+		text := n.roster.MaintenanceText(p) + ": heartbeat manages no resources there until you run \"hb_maint off\" on that node"
 		if m.Left {
-			text = "heartbeat was stopped on " + p.name + " in maintenance mode: there is no failover of its services" + v.advice(p)
+			text = "heartbeat was stopped on " + p.Name + " in maintenance mode: there is no failover of its services" + v.advice(p)
 		}
-		v.Warn(KindMaintenance, p.name, text)
+		v.Warn(KindMaintenance, p.Name, text)
 	}
 }
 
-// runsThere: p may run group g, as far as it told.
-func (n *Node) runsThere(p *peer, g int) bool {
-	s := n.stateThere(p, g)
-	return p.picture.runs == "" || s != GroupStopped && s != GroupFailed
+// LeftRunning is a node whose heartbeat was stopped in maintenance. It stays so over a restart of ours.
+type LeftRunning struct {
+	Node      string      `json:"node"`
+	Maint     Maintenance `json:"maintenance"`
+	Holds     string      `json:"holds"`               // as it told
+	Groups    []string    `json:"groups"`              // keys of those that run there
+	Resources []string    `json:"resources,omitempty"` // These are the identities of the resources that run there.
+}
+
+// RememberLeft keeps all such nodes on the disk, for the next run's Left.
+type RememberLeft struct{ List []LeftRunning }
+
+func (RememberLeft) action() {}
+
+// mayKeep: who lives knows that services may go on without their heartbeat.
+func (n *Node) mayKeep() bool {
+	names := n.roster.WithoutMaintenance()
+	for _, name := range names {
+		n.log.Warnf("%s does not support maintenance mode and would take over: stopping the services of this node", name)
+	}
+	if !n.votes.StatusConfirmed(n.life.Maintenance.Since) {
+		n.log.Warnf("no other node has confirmed maintenance mode, so they would take over (no_quorum): stopping the services of this node")
+		return false
+	}
+	return len(names) == 0
+}
+
+// leaveRunning ends the daemon, and nothing else.
+func (n *Node) leaveRunning() {
+	n.log.Warnf("%s: its services keep running without heartbeat", n.roster.MaintenanceText(n.roster.Self))
+	n.shutdown.keeps, n.life.Phase = true, lifecycle.Lingering
+	n.do(StopClients{})
+	n.sendStatus()
+	n.shutdown.at, n.shutdown.exitAt = n.clock.Now.Add(lingerFor/10), n.clock.Now.Add(lingerFor)
+	if !n.life.Joined {
+		n.shutdown.at, n.shutdown.exitAt = n.clock.Now, n.clock.Now
+	}
+}
+
+// saved is what the next run has to know.
+func (n *Node) saved() Saved {
+	s := exportSaved(n.policy.Saved())
+	s.FailedStarts = model.Map(n.failedOps.SaveStarts(), exportStuck)
+	s.Services, s.Maintenance, s.Dead = model.Map(n.services.Save(), exportService), Maintenance(n.life.Maintenance), n.alerts.DeadNodes()
+	s.Stuck, s.FailedStops, s.Confirmed = n.savedStuck(), model.Map(n.failedOps.SaveStops(), exportStop), n.votes.PersistedConfirmation()
+	s.Lines, s.Leftovers = n.edits.SavedLines(s.Groups), n.groups.Leftovers != nil
+	return s
+}
+
+// rememberLeft tells the daemon after a change.
+func (n *Node) rememberLeft() {
+	var list []LeftRunning
+	for _, p := range n.roster.Others {
+		if !p.Unmanaged() {
+			continue
+		}
+		if p.Report.LeftRunning == nil {
+			p.Report.LeftRunning = n.reports.LeftBy(p)
+		}
+		l := LeftRunning{Node: p.Name, Resources: p.Report.LeftRunning, Maint: Maintenance(p.Report.Maintenance), Holds: p.Claims.Holds.String()}
+		for i, g := range n.cfg.Groups {
+			if s := n.roster.StateOn(p, i); s != model.GroupStopped && s != model.GroupFailed {
+				l.Groups = append(l.Groups, g.Key)
+			}
+		}
+		list = append(list, l)
+	}
+	n.do(RememberLeft{list})
+}
+
+// recallLeft begins a run with what the last one knew.
+func (n *Node) recallLeft(list []LeftRunning) {
+	for _, l := range list {
+		p := n.roster.OtherNode(l.Node)
+		if p == nil {
+			continue
+		}
+		p.Report.Maintenance, p.KnowsMaintenance = maintenance.Mode(l.Maint), true
+		p.Claims.Holds, _ = model.ParseClass(l.Holds)
+		p.Claims.Known = true
+		letters := make([]byte, len(n.cfg.Groups))
+		p.Claims.Groups.Held = make([]bool, len(n.cfg.Groups))
+		for i := range n.cfg.Groups {
+			letters[i] = model.GroupLetters[model.GroupStopped]
+			if l.includes(n.cfg.Layout, i, n.groups.Here[i].State) {
+				letters[i], p.Claims.Groups.Held[i] = model.GroupLetters[model.GroupRunning], true
+			}
+		}
+		p.Report.Runs = string(letters)
+		if p.Report.LeftRunning = l.Resources; l.Resources == nil {
+			p.Report.LeftRunning = n.reports.LeftBy(p)
+		}
+	}
+}
+
+// takeLeft: hb_takeover was typed here. That is the way to the services of a node that will not come back soon.
+func (n *Node) takeLeft() {
+	for _, p := range n.roster.Others {
+		if !p.Unmanaged() || p.Status != model.StatusDead || n.life.InMaintenance() {
+			continue
+		}
+		n.log.Warnf("hb_takeover: taking over the groups that were left running on %s", p.Name)
+		p.Report.Maintenance = maintenance.Mode{}
+		n.rememberLeft()
+		n.failover.PeerDied(p)
+	}
 }

@@ -1,101 +1,90 @@
 package cluster
 
 import (
+	"sort"
 	"strconv"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// membership sends this node's heartbeats, judges those of its peers, and joins the cluster.
-type membership struct {
-	n *Node
-
-	join        joining
-	keepaliveAt time.Time // The next heartbeat is sent at this time.
-	dtDropAt    time.Time // The deadtime that is raised after a start drops at this time. It is zero afterwards.
-	deafAt      time.Time // This is the last time without a network before communication was up.
-}
-
 // begin sends the first packets: init once, up twice (heartbeat-wire 11).
 func (n *Node) begin() {
-	n.started = n.now
-	n.transport.Start(n.now)
-	n.beginTracking()
-	if n.shutdown.confirmed.IsZero() {
-		n.shutdown.confirmed = n.now // what is found running here has the time of no_quorum to stop
-	}
-	if n.shutdown.extension.from.After(n.now) {
-		n.shutdown.extension.from = n.now
-	}
-	n.members.dtDropAt = n.now.Add(raisedFor)
-	n.silence.Start(n.now.Add(n.cfg.Initdead + n.cfg.Deadtime))
-	n.members.keepaliveAt = n.now.Add(n.cfg.Keepalive)
+	n.clock.Started = n.clock.Now
+	n.transport.Start(n.clock.Now)
+	n.storage.BeginTracking()
+	n.votes.BeginStopTime()
+	n.roster.StartupEnd = n.clock.Now.Add(model.StartupTime)
+	n.silence.Start(n.clock.Now.Add(n.cfg.Initdead + n.cfg.Deadtime))
+	n.roster.KeepaliveAt = n.clock.Now.Add(n.cfg.Keepalive)
 	n.sendStatus()
-	n.members.setOwnStatus(StatusUp)
+	n.setOwnStatus(model.StatusUp)
 	n.sendStatus()
-	n.members.join.at = n.now
+	n.join.at = n.clock.Now
 }
 
-func (ms *membership) setOwnStatus(s Status) {
-	n := ms.n
-	n.self.Apply(member.Heard)
-	n.self.status, n.self.activeAt = s, n.now
-	n.log(Info, "Local status now set to: '%s'", s)
+func (n *Node) setOwnStatus(s model.Status) {
+	n.roster.Self.Apply(member.Heard)
+	n.roster.Self.Status, n.roster.Self.ActiveAt = s, n.clock.Now
+	n.log.Infof("Local status now set to: '%s'", s)
 }
 
-// status handles a status message, ours included.
-func (ms *membership) status(p *peer, m *message.Message) {
-	n := ms.n
-	st, ok := parseStatus(m.Get("st"))
-	if !ok || st == StatusPing {
-		n.counters["dropped: bad status"]++
+// receiveStatus handles a status message, ours included.
+func (n *Node) receiveStatus(p *roster.Peer, m *message.Message) {
+	st, ok := model.ParseStatus(m.Get("st"))
+	if !ok || st == model.StatusPing {
+		n.log.Counters["dropped: bad status"]++
 		return
 	}
-	if p == n.self {
-		n.do(Alive{Within: n.shutdown.timeLeft()})
+	if p == n.roster.Self {
+		n.do(Alive{Within: n.selfstop.WatchdogTime()})
 		return
 	}
-	seq, _ := hexField(m, "seq")
-	if seq < p.statusSeq && !n.mutated(believeOldNumbers) {
+	seq, _ := transport.HexField(m, "seq")
+	if seq < p.StatusSeq && !n.cfg.Mutated(mutation.BelieveOldNumbers) {
 		n.hearPicture(p, m) // Most statuses lack it, so it may still be the newest.
 		return              // sent again on request: older than what we know
 	}
-	p.formerSeq, p.statusSeq = p.statusSeq, seq
+	p.FormerSeq, p.StatusSeq = p.StatusSeq, seq
 	n.hearPicture(p, m)
-	n.fence.receive(p, m)
-	n.receiveCounter(p, m)
-	n.receiveCopies(p, m)
+	n.failover.ReceiveStatus(p, m)
+	n.storage.ReceiveCounter(p, m)
+	n.storage.ReceiveCopies(p, m)
 	if v, err := strconv.ParseUint(m.Get("dt"), 16, 40); err == nil && v > 0 {
-		p.dt = time.Duration(v) * time.Millisecond
-		if p.dt > maxAnnounced {
-			p.dt = maxAnnounced
+		p.Deadtime = time.Duration(v) * time.Millisecond
+		if p.Deadtime > maxAnnounced {
+			p.Deadtime = maxAnnounced
 		}
 	}
-	if !n.quorum.hearVote(p, m) {
+	if !n.votes.ReceiveStatus(p, m) {
 		return
 	}
-	ms.noticeLate(p)
-	wasDead := p.declaredDead()
-	if wasDead && p.declaredGen == p.Generation() && !n.fence.outlived(p) {
+	n.roster.LogLate(p)
+	wasDead := p.DeclaredDead()
+	if wasDead && p.DeclaredGen == p.Generation() && !n.failover.AcceptsAfterFence(p) {
 		return
 	}
-	if wasDead && p.declaredGen != p.Generation() && p.doubt.classes == HoldNone {
+	if wasDead && p.DeclaredGen != p.Generation() && p.Unclean.Classes == model.HoldNone {
 		p.Apply(member.Rejoined)
 	} else if wasDead {
 		p.Apply(member.Returned)
 	}
-	p.lastStatus, p.graces = n.now, 0
-	if wasDead && p.declaredGen == p.Generation() {
+	p.LastStatus, p.Graces = n.clock.Now, 0
+	if wasDead && p.DeclaredGen == p.Generation() {
 		// Same run, declared dead, alive: there was a partition (heartbeat-wire 14).
-		p.fencing.fencedAt = time.Time{}
-		ms.becomeAnnounced(p, st, m)
+		p.Fencing.FencedAt = time.Time{}
+		n.becomeAnnounced(p, st, m)
 		n.returnedAfterPartition(p, m)
 		return
 	}
-	if st != p.status || !p.announced {
-		ms.becomeAnnounced(p, st, m)
+	if st != p.Status || !p.Announced {
+		n.becomeAnnounced(p, st, m)
 	}
 }
 
@@ -104,265 +93,93 @@ func (ms *membership) status(p *peer, m *message.Message) {
 const maxAnnounced = time.Hour
 
 // becomeAnnounced is the one way of a member into the status that it announces.
-func (ms *membership) becomeAnnounced(p *peer, st Status, m *message.Message) {
-	n := ms.n
-	p.status, p.announced = st, true
-	n.log(Info, "Status update for node %s: status %s", p.name, st)
-	n.do(RunRC{Type: "status", Msg: m})
-	n.do(Deliver{Msg: m})
-	if st == StatusActive {
-		p.activeAt = n.now
-		n.policy.becameActive(p)
+func (n *Node) becomeAnnounced(p *roster.Peer, st model.Status, m *message.Message) {
+	p.Status, p.Announced = st, true
+	n.log.Infof("Status update for node %s: status %s", p.Name, st)
+	outlet{n}.StatusChanged(m)
+	if st == model.StatusActive {
+		p.ActiveAt = n.clock.Now
+		n.policy.PeerActive(p)
 	}
-}
-
-// noticeLate logs a status that comes late (heartbeat-wire 11).
-func (ms *membership) noticeLate(p *peer) {
-	n := ms.n
-	if p.lastStatus.IsZero() || p.status == StatusDead || !p.announced {
-		return
-	}
-	late := n.now.Sub(p.lastStatus)
-	switch {
-	case late > n.cfg.Deadtime && late > p.dt:
-		n.log(Crit, "Late heartbeat: Node %s: interval %d ms (> deadtime)", p.name, late.Milliseconds())
-	case n.cfg.Warntime > 0 && late > n.cfg.Warntime:
-		n.log(Warn, "Late heartbeat: Node %s: interval %d ms", p.name, late.Milliseconds())
-	}
-}
-
-// initdead is when its time is over. It counts from the start, or from when there was a network.
-func (ms *membership) initdead() time.Time { return ms.hearing(ms.n.started).Add(ms.n.cfg.Initdead) }
-
-// hearing is since when somebody could have been heard, of a time from which his silence counts.
-func (ms *membership) hearing(from time.Time) time.Time {
-	if ms.deafAt.After(from) {
-		return ms.deafAt
-	}
-	return from
-}
-
-// deadline is when a member will be declared dead if nothing comes; zero: never.
-// Silence is measured from its last status against the dead time that it announced
-// itself; until communication is up, initdead counts for all (heartbeat-wire 11).
-func (n *Node) deadline(p *peer) time.Time {
-	if p.declaredDead() || (p.ping && p.status == StatusDead) {
-		return time.Time{}
-	}
-	var at time.Time
-	switch {
-	case p.ping:
-		at = p.lastStatus.Add(n.cfg.Deadping)
-	case p.stillAs(member.Down):
-		return later(n.started.Add(2*n.cfg.Keepalive), p.graceUntil)
-	case p.stillAs(member.Lost):
-		return later(n.members.hearing(n.started).Add(n.cfg.Deadtime), p.graceUntil)
-	case p.lastStatus.IsZero():
-		at = n.members.initdead()
-	case !n.commUp:
-		at = n.members.hearing(p.lastStatus).Add(max(n.cfg.Initdead, p.dt))
-	case p.dt > 0:
-		at = p.lastStatus.Add(p.dt)
-	default:
-		at = p.lastStatus.Add(n.cfg.Deadtime)
-	}
-	if n.mutated(takeoverWithoutDeadtime) && !p.ping && n.members.deadtimeApplies(p) {
-		at = p.lastStatus.Add(n.cfg.Keepalive + n.cfg.Keepalive/4)
-	}
-	if !p.ping && !p.Proved() {
-		at = later(at, n.members.initdead())
-	}
-	return later(at, p.graceUntil)
 }
 
 func (n *Node) membershipTimers() {
-	for _, p := range n.peers {
-		if p != n.self {
-			deadline := n.deadline(p)
-			if n.due(n.hints.Next(p.index, deadline)) {
-				n.hints.Suspect(p.index)
+	for _, p := range n.roster.Nodes {
+		if p != n.roster.Self {
+			deadline := n.roster.Deadline(p)
+			if n.clock.Due(n.hints.Next(p.Index, deadline)) {
+				n.hints.Suspect(p.Index)
 			}
-			if n.due(deadline) {
-				n.members.declareDead(p)
+			if n.clock.Due(deadline) {
+				n.declareDead(p)
 			}
 		}
-		n.members.checkLinks(p)
+		n.links.Expire(p)
 	}
-	for _, p := range n.pings {
-		if n.due(n.deadline(p)) {
-			n.members.pingDead(p)
+	for _, p := range n.roster.Pings {
+		if n.clock.Due(n.roster.Deadline(p)) {
+			n.links.PingDead(p)
 		}
 	}
-	if n.due(n.members.keepaliveAt) {
+	if n.clock.Due(n.roster.KeepaliveAt) {
 		// Keep the phase; after a pause do not send a burst.
-		n.members.keepaliveAt = n.members.keepaliveAt.Add(n.cfg.Keepalive)
-		if n.due(n.members.keepaliveAt) {
-			n.members.keepaliveAt = n.now.Add(n.cfg.Keepalive)
+		n.roster.KeepaliveAt = n.roster.KeepaliveAt.Add(n.cfg.Keepalive)
+		if n.clock.Due(n.roster.KeepaliveAt) {
+			n.roster.KeepaliveAt = n.clock.Now.Add(n.cfg.Keepalive)
 		}
-		n.sendStatusDT(n.shutdown.announcedDeadtime())
+		n.sendStatusDT(n.roster.AnnouncedDeadtime())
 	}
-	if n.due(n.members.dtDropAt) {
-		n.members.dtDropAt = time.Time{}
+	if n.clock.Due(n.roster.StartupEnd) {
+		n.roster.StartupEnd = time.Time{}
 		n.sendStatus()
 	}
 }
 
 // declareDead: the peer was silent for its dead time.
-func (ms *membership) declareDead(p *peer) {
-	ms.becomeDead(p)
-	p.fencing.fencedAt = time.Time{} // A fence before its last sign of life does not count for this death.
-	ms.n.recover(p)
+func (n *Node) declareDead(p *roster.Peer) {
+	n.becomeDead(p)
+	p.Fencing.FencedAt = time.Time{} // A fence before its last sign of life does not count for this death.
+	n.failover.PeerDied(p)
 }
 
 // becomeDead is the one way of a member into the status dead by our word.
-func (ms *membership) becomeDead(p *peer) {
-	n := ms.n
-	n.log(Warn, "node %s: is dead", p.name)
-	n.log(Info, "%s", n.lastHeard(p))
+func (n *Node) becomeDead(p *roster.Peer) {
+	n.log.Warnf("node %s: is dead", p.Name)
+	n.log.Infof("%s", n.lastHeard(p))
 	p.Apply(member.DeclaredDead)
-	p.fencing.cutOff, p.fencing.declaredOff = n.lostClientsWith(p), false
-	p.status, p.announced, p.declaredGen = StatusDead, true, p.Generation()
-	for i := range p.links {
-		if p.links[i].up {
-			n.linkDead(p, &p.links[i])
+	p.Fencing.CutOff, p.Fencing.DeclaredOff = n.clientnet.LostWith(p), false
+	p.Status, p.Announced, p.DeclaredGen = model.StatusDead, true, p.Generation()
+	for i := range p.Links {
+		if p.Links[i].Up {
+			n.links.Down(p, &p.Links[i])
 		}
 	}
-	m := message.New("t", "status", "st", "dead", "src", p.name, "seq", "1", "ts", hex(uint64(n.now.Unix())))
-	n.do(RunRC{Type: "status", Msg: m})
-	n.do(Deliver{Msg: m})
+	m := message.New("t", "status", "st", "dead", "src", p.Name, "seq", "1", "ts", model.Hex(uint64(n.clock.Now.Unix())))
+	outlet{n}.StatusChanged(m)
 	p.Lost()
 }
 
 // peerRestarted: a status of a higher generation came. What the old run held is gone
 // or, after a quick restart, reported again by the new one.
-func (ms *membership) peerRestarted(p *peer) {
-	n := ms.n
-	p.formerSeq, p.statusSeq = 0, 0
-	p.announced = false
-	p.lastStatus, p.restartedAt = time.Time{}, n.now
-	p.dt = 0
-	p.reportSeq = 0
+func (n *Node) peerRestarted(p *roster.Peer) {
+	p.FormerSeq, p.StatusSeq = 0, 0
+	p.Announced = false
+	p.LastStatus, p.RestartedAt = time.Time{}, n.clock.Now
+	p.Deadtime = 0
+	p.ReportSeq = 0
 	n.forgetIncarnation(p)
-	left := p.isLeft()
-	p.picture = peerPicture{}
+	left := p.Unmanaged()
+	p.Report = roster.Report{}
 	if left {
 		n.rememberLeft()
 	}
-	n.policy.restarted(p) // It needs the state in which the previous incarnation ended.
-	if p.doubt.classes == HoldNone {
+	n.policy.PeerRestarted(p) // It needs the state in which the previous incarnation ended.
+	if p.Unclean.Classes == model.HoldNone {
 		p.Apply(member.Restarted)
 	} else {
 		p.Apply(member.RestartedUnclean)
 	}
 }
-
-// linkHeard stamps the link a packet came in on.
-func (ms *membership) linkHeard(p *peer, name string) {
-	l := p.link(name)
-	if l == nil {
-		return
-	}
-	l.last, l.from = ms.n.now, ms.n.from.WithZone("").Unmap()
-	ms.n.notePeerAddr(p, l.from)
-	if !l.up {
-		l.up = true
-		ms.n.linkChanged(p, l)
-	}
-}
-
-func (n *Node) linkDead(p *peer, l *link) {
-	l.up = false
-	n.linkChanged(p, l)
-}
-
-func (n *Node) deliverLink(p *peer, l *link) {
-	st := "dead"
-	if l.up {
-		st = "up"
-	}
-	n.do(Deliver{Msg: message.New("t", "ifstat", "node", p.name, "ifname", l.name, "st", st)})
-}
-
-// linkTimeout: a link is dead when nothing came in on it for the dead time of its node.
-func (n *Node) linkTimeout(p *peer) time.Duration {
-	switch {
-	case p.ping:
-		return n.cfg.Deadping
-	case p.dt > 0:
-		return p.dt
-	}
-	return n.cfg.Deadtime
-}
-
-func (ms *membership) checkLinks(p *peer) {
-	n := ms.n
-	for i := range p.links {
-		l := &p.links[i]
-		if l.up && n.due(ms.linkDeadline(p, l)) {
-			n.linkDead(p, l)
-		}
-	}
-	for i := range p.links {
-		if l := &p.links[i]; l.up {
-			n.links.StillUp(l.health)
-		}
-	}
-}
-
-func (ms *membership) linkDeadline(p *peer, l *link) time.Time {
-	return later(l.last.Add(ms.n.linkTimeout(p)), p.graceUntil)
-}
-
-func (n *Node) linkDeadlines(p *peer, t *earliest) {
-	for i := range p.links {
-		if l := &p.links[i]; l.up {
-			t.add(n.members.linkDeadline(p, l))
-		}
-	}
-}
-
-// pingReply: an echo came back with a status that we signed in the name of the ping
-// node (heartbeat-wire 12.3). It counts only on the ping node's own link.
-func (ms *membership) pingReply(p *peer, linkName, t string, m *message.Message) {
-	n := ms.n
-	if t != "NS_st" || m.Get("st") != "ping" || linkName != p.name {
-		n.counters["dropped: false ping reply"]++
-		return
-	}
-	p.Apply(member.Heard)
-	p.lastStatus = n.now
-	if p.status != StatusPing {
-		p.status = StatusPing
-		n.log(Info, "Status update for node %s: status %s", p.name, p.status)
-		m := message.New("t", "status", "st", "ping", "src", p.name, "info", m.Get("info"))
-		n.do(RunRC{Type: "status", Msg: m})
-		n.do(Deliver{Msg: m})
-		ms.linkHeard(p, p.name)
-		n.ipfail.SendCount()
-		return
-	}
-	ms.linkHeard(p, p.name)
-}
-
-func (ms *membership) pingDead(p *peer) {
-	n := ms.n
-	n.log(Warn, "node %s: is dead", p.name)
-	p.status = StatusDead
-	for i := range p.links {
-		if p.links[i].up {
-			n.linkDead(p, &p.links[i])
-		}
-	}
-	info := n.cfg.Ping[p.index-len(n.peers)].info()
-	m := message.New("t", "status", "st", "dead", "src", p.name, "seq", "1", "info", info, "ts", hex(uint64(n.now.Unix())))
-	n.do(RunRC{Type: "status", Msg: m})
-	n.do(Deliver{Msg: m})
-	n.ipfail.SendCount()
-}
-
-// maxGraces bounds how often our own pauses excuse the same silence: a loop that is
-// always late reads its packets all the same.
-const maxGraces = 3
 
 // minSlack is how late a Step may always be.
 const minSlack = 20 * time.Millisecond
@@ -374,53 +191,131 @@ const answerSlack = 100 * time.Millisecond
 // still (a stopped virtual machine, a stalled disk). The silence of the others is then
 // no evidence: every member gets time to be heard anew.
 func (n *Node) noticePause() {
-	if n.promised.IsZero() || n.mutated(ignoreOwnPauses) {
+	if n.promised.IsZero() || n.cfg.Mutated(mutation.IgnoreOwnPauses) {
 		return
 	}
-	gap := n.now.Sub(n.promised)
+	gap := n.clock.Now.Sub(n.promised)
 	if gap <= minSlack {
 		return
 	}
-	for _, m := range n.tracked() {
-		if gap > n.lease()/50 { // The margin of the lease covers less, and a busy host must not prolong it for ever.
-			m.Delayed(n.promised.Add(-n.cfg.Keepalive), n.now)
+	for _, m := range n.storage.Tracked() {
+		if gap > n.storage.Lease()/50 { // The margin of the lease covers less, and a busy host must not prolong it for ever.
+			m.Delayed(n.promised.Add(-n.cfg.Keepalive), n.clock.Now)
 		}
 	}
 	if gap > min(answerSlack, n.cfg.Deadtime/4) {
-		for _, p := range n.others {
-			p.vote.delayed(n.promised.Add(-n.cfg.Keepalive), n.now)
+		for _, p := range n.roster.Others {
+			n.votes.Of(p).Delayed(n.promised.Add(-n.cfg.Keepalive), n.clock.Now)
 		}
-		if !n.mutated(blameTheService) {
+		if !n.cfg.Mutated(mutation.BlameTheService) {
 			n.services.MachinePaused()
 		}
 	}
-	slack := n.cfg.Deadtime / 4
-	for _, p := range n.peers {
-		if p.dt > 0 && p.dt/4 < slack {
-			slack = p.dt / 4
-		}
-	}
-	if gap <= slack {
+	n.roster.GrantGrace(gap)
+}
+
+// joining is the way from up to active (heartbeat-wire 11): wait until every
+// configured node was heard from or declared dead, ask one of them for the node
+// list, go on when it answers or nobody is there.
+type joining struct {
+	at    time.Time // next look; zero while nothing is to be done
+	asked []string  // nodes asked for their list
+}
+
+const (
+	reqnodesTimeout = time.Second
+	joinPoll        = 50 * time.Millisecond
+)
+
+func (n *Node) joinTimers() {
+	if !n.clock.Due(n.join.at) {
 		return
 	}
-	n.counters["own pauses"]++
-	n.complain("own pauses logged", "pause", Warn,
-		"this node was suspended for %d ms: it waits for new packets before it declares any node dead", gap.Milliseconds())
-	for _, p := range n.others {
-		if p.status == StatusDead || p.graces >= maxGraces {
+	if n.life.Joined {
+		n.join.at = time.Time{}
+		return
+	}
+	for _, p := range n.roster.Nodes {
+		late := p.WasHeard() && n.clock.Due(n.roster.InitdeadEnd()) // it lives, but does not answer
+		if !p.Proved() && p.Status != model.StatusDead && !late {
+			n.join.at = n.clock.Now.Add(joinPoll)
+			return
+		}
+	}
+	for _, p := range n.roster.Others {
+		if !p.Alive() || n.join.wasAsked(p.Name) {
 			continue
 		}
-		p.graces++
-		dt := p.dt
-		if dt == 0 {
-			dt = n.cfg.Deadtime
-		}
-		p.graceUntil = n.now.Add(dt/2 + 50*time.Millisecond)
+		n.join.asked = append(n.join.asked, p.Name)
+		n.join.at = n.clock.Now.Add(reqnodesTimeout)
+		n.sendStatus() // it may not have heard one yet, and knows nobody without
+		n.send(message.New("t", "reqnodes", "dest", p.Name))
+		return
 	}
-	for _, p := range n.pings {
-		p.graceUntil = n.now.Add(n.cfg.Deadping / 2)
+	n.goActive()
+}
+
+func (j *joining) wasAsked(name string) bool {
+	for _, a := range j.asked {
+		if a == name {
+			return true
+		}
+	}
+	return false
+}
+
+func (n *Node) goActive() {
+	if n.life.Joined || n.life.Stopping() {
+		n.join.at = time.Time{}
+		return
+	}
+	n.life.Joined = true
+	for _, p := range n.roster.Others {
+		if p.Status != model.StatusDead { // its own dead time counts from now on, no longer initdead
+			p.GraceUntil = n.clock.Now.Add(max(p.Deadtime, n.cfg.Deadtime))
+		}
+	}
+	n.join.at = time.Time{}
+	n.log.Infof("Comm_now_up(): updating status to active")
+	n.setOwnStatus(model.StatusActive)
+	n.sendStatus()
+	n.do(CommUp{})
+	n.ipfailJoin()
+	n.policy.Joined()
+	for _, p := range n.roster.Others {
+		if p.DeclaredDead() {
+			n.failover.PeerDied(p)
+		}
 	}
 }
 
-// deadtimeApplies reports whether the silence of p is measured against deadtime. Until then, initdead applies.
-func (ms *membership) deadtimeApplies(p *peer) bool { return ms.n.commUp && !p.lastStatus.IsZero() }
+// reqnodes: a node wants the list of nodes.
+func (n *Node) reqnodes(p *roster.Peer) {
+	if p == n.roster.Self {
+		return
+	}
+	m := message.New("dest", p.Name, "t", "repnodes",
+		"nodelist", strings.Join(n.cfg.Nodes, " ")+" ", "delnodelist", " ")
+	n.sendStatus() // a real node that has not heard our status believes itself alone
+	n.send(m)
+}
+
+// repnodes: the answer. The original takes the list over; we keep what our own ha.cf
+// says, since a difference is a mistake in one of the files, and say so.
+func (n *Node) repnodes(p *roster.Peer, m *message.Message) {
+	if p == n.roster.Self {
+		return
+	}
+	theirs := strings.Fields(m.Get("nodelist"))
+	ours := append([]string(nil), n.cfg.Nodes...)
+	sort.Strings(theirs)
+	sort.Strings(ours)
+	if strings.Join(theirs, " ") != strings.Join(ours, " ") {
+		n.log.Rarely("node lists differ", "nodelist "+p.Name, model.Error,
+			"the node list in ha.cf on %s (%s) differs from the list on this node (%s): make the lists equal", p.Name,
+			strings.Join(theirs, " "), strings.Join(ours, " "))
+	}
+	if n.join.wasAsked(p.Name) {
+		n.goActive()
+	}
+}

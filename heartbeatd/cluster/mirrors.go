@@ -3,8 +3,13 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
+
+// This file connects the node with package drbdhint, and receives the state of DRBD.
 
 // MirrorView is a volume of a DRBD resource, as this node sees it.
 type MirrorView mirror.MirrorView
@@ -63,3 +68,63 @@ const (
 	KindScrubChanged       = mirror.KindScrubChanged
 	KindScrubOverdue       = mirror.KindScrubOverdue
 )
+
+// CopyRecords is the content of hb_copies: whether the local copy of each DRBD resource is current or stale.
+type CopyRecords = copies.Records
+
+// StoreCopies writes hb_copies. CopiesStored ends it, and only one runs at a time.
+type StoreCopies struct{ Records CopyRecords }
+
+// CopiesStored reports whether the records are on disk.
+type CopiesStored struct{ OK bool }
+
+func (StoreCopies) action() {}
+func (CopiesStored) event() {}
+
+// MirrorEvidence returns what dopd needs, besides the View, to answer the fence-peer handler of a DRBD resource. The
+// last Mirrors event must show a state from after the start of that handler.
+func (n *Node) MirrorEvidence(resource string) arbiter.Local { return n.storage.Evidence(resource) }
+
+// copyTimers runs after everything else in a Step, so that every answer that lets DRBD write alone has its claim.
+func (n *Node) copyTimers() {
+	if n.storage.Copies == nil {
+		return
+	}
+	n.storage.Copies.Forget(n.clock.Now, n.storage.Unassigned)
+	for _, m := range n.storage.Tracked() {
+		n.storage.ClaimCopy(m)
+	}
+	n.recovery.Evacuate()
+	n.recovery.ReleaseStale()
+	if records, due := n.storage.Copies.NextWrite(n.clock.Now); due {
+		n.do(StoreCopies{Records: records})
+	}
+}
+
+// MayContinue reports that no_quorum now lets this node continue without a node that is dead or has left.
+type MayContinue struct{ Node string }
+
+func (MayContinue) action() {}
+
+// mirrorsChanged applies a new state of the mirrors. A fence that waited only for DRBD to lose its peer begins at once.
+func (n *Node) mirrorsChanged(ev Mirrors) {
+	n.storage.SetMirrors(model.Map(ev.List, importMirror), model.Map(ev.Unassigned, importMirror))
+	n.selfstop.Pause.NoteMirrors(n.clock.Now, facts{n}.MirrorConnected())
+	n.hints.SetPingTimeout(ev.PingTimeout)
+	n.services.MirrorsChanged(n.storage.Mirrors)
+	n.failover.RetrySpared()
+}
+
+// RecallStandby tells drbdd that a failover waits for the connection of a DRBD resource.
+type RecallStandby struct{ Resource string }
+
+func (RecallStandby) action() {}
+
+// StoreCounter writes hb_counter. CounterStored ends it, and only one runs at a time.
+type StoreCounter struct{ Value uint64 }
+
+// CounterStored reports whether the counter is on disk.
+type CounterStored struct{ OK bool }
+
+func (StoreCounter) action() {}
+func (CounterStored) event() {}

@@ -4,11 +4,16 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/classic"
+	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
 	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
 // This file connects the node with package supervise, which runs the monitors.
+
+// This file connects the node with package stray, which finds resources that run on a node that does not own their group.
 
 // Monitor is a resource that is checked while its group runs on this node.
 type Monitor model.Monitor
@@ -43,23 +48,18 @@ type CheckView supervise.CheckView
 type SavedService supervise.SavedService
 
 // leaveLimit is the time after which a failover that has not begun counts as refused.
-const leaveLimit = 2*standbyReply + 2*time.Second
+const leaveLimit = 2*classic.StandbyReply + 2*time.Second
 
 func (n *Node) answered(ev Answered) {
-	if n.mutated(blameTheService) && ev.Answer == monitor.Stalled {
+	if n.cfg.Mutated(mutation.BlameTheService) && ev.Answer == monitor.Stalled {
 		ev.Answer = monitor.Late
 	}
 	n.services.Answered(ev.Monitor, ev.ID, ev.Answer, ev.Reason)
 }
 
-// markedAt reports whether p has given up group g because a service in it failed there.
-func (n *Node) markedAt(p *peer, g int) bool {
-	return n.services.Marked(p.index, g) && (p == n.self || !n.mutated(moveForEver))
-}
-
 // stepRoutine handles an event that concerns only the check of a healthy service, and reports whether it was one.
 func (n *Node) stepRoutine(ev Event) bool {
-	if n.stopping || n.withdrawn != "" || !n.now.Before(n.timersAt) || n.now.Sub(n.promised) > minSlack {
+	if n.life.Exiting || n.life.Withdrawn != "" || !n.clock.Now.Before(n.timersAt) || n.clock.Now.Sub(n.promised) > minSlack {
 		return false
 	}
 	switch ev := ev.(type) {
@@ -73,3 +73,48 @@ func (n *Node) stepRoutine(ev Event) bool {
 
 // Routine reports whether the last Step has only begun or passed checks of healthy services, so that the verdict stands.
 func (n *Node) Routine() bool { return n.routine }
+
+// ResourceAt names one resource of one group.
+type ResourceAt = model.ResourceAt
+
+// Obstacle says why a resource could not be started on this node.
+type Obstacle = stray.Obstacle
+
+type (
+	// Probe asks for the status of resources on this node; Probed ends it. At most one runs at a time.
+	Probe struct {
+		ID        uint64
+		Resources []ResourceAt
+		Routine   bool // The shell may use a recent result for a resource that was stopped.
+	}
+	// Probed ends a Probe. The daemon leaves out resources that may run on all nodes.
+	Probed struct {
+		ID      uint64
+		Running []ResourceAt
+		Unknown []ResourceAt // their status failed or timed out
+
+		Obstacles []Obstacle // of the resources that could not be started here
+	}
+)
+
+func (Probe) action() {}
+func (Probed) event() {}
+
+// KindStraysUnchecked is the warning of a node that has not looked for strays since its start.
+const KindStraysUnchecked = "strays_unchecked"
+
+func (n *Node) viewUnchecked(v *View) {
+	if n.reports.FindsStrays() && n.strays.Unchecked() {
+		v.Warn(KindStraysUnchecked, n.cfg.Node, n.cfg.Node+" has not yet checked that it runs no resource of another node")
+	}
+}
+
+// compareBeforeEnd reports whether maintenance mode may end now. If not, done says why, or that the caller has to ask again.
+func (n *Node) compareBeforeEnd(done *MaintainDone) bool {
+	if !n.cfg.FindStrays || !n.life.Joined {
+		return true
+	}
+	v := n.strays.CompareNodes()
+	done.Busy, done.Refused, done.Unchecked = v.Busy, v.Refused, v.Unchecked
+	return !v.Busy && v.Refused == ""
+}

@@ -1,11 +1,17 @@
 package cluster
 
 import (
+	"net/netip"
 	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -16,22 +22,25 @@ type outlet struct{ n *Node }
 func (o outlet) Send(m *message.Message) { o.n.send(m) }
 
 func (o outlet) Alert(a notify.Alert) {
-	if o.n.mutated(leaveToFirst) && o.n.self.index > 0 && a.To != o.n.cfg.Node {
+	if o.n.cfg.Mutated(mutation.LeaveToFirst) && o.n.roster.Self.Index > 0 && a.To != o.n.cfg.Node {
 		return
 	}
 	o.n.do(Alert{Event: AlertEvent(a.Event), Node: a.Node, Group: a.Group, Resource: a.Resource, From: a.From, To: a.To, Reason: a.Reason})
 }
 
 func (o outlet) Logf(level model.Level, format string, args ...any) {
-	o.n.log(Level(level), format, args...)
+	o.n.log.Logf(level, format, args...)
 }
+
 func (o outlet) LogAs(source, text string)  { o.n.do(Log{Level: Info, Source: source, Text: text}) }
-func (o outlet) Count(counter string)       { o.n.counters[counter]++ }
+func (o outlet) Count(counter string)       { o.n.log.Counters[counter]++ }
 func (o outlet) Ask(monitor int, id uint64) { o.n.do(Ask{Monitor: monitor, ID: id}) }
 func (o outlet) DropAsk(id uint64)          { o.n.do(DropAsk{ID: id}) }
+
 func (o outlet) Probe(id uint64, resources []ResourceAt, routine bool) {
 	o.n.do(Probe{ID: id, Resources: resources, Routine: routine})
 }
+
 func (o outlet) Announce(g int) { o.n.do(Announce{Groups: []int{g}}) }
 
 func (o outlet) SendAlsoTo(m *message.Message, routes []clone.Route) {
@@ -43,19 +52,22 @@ func (o outlet) SendAlsoTo(m *message.Message, routes []clone.Route) {
 }
 
 func (o outlet) DropReported(node int, matches func(model.Trouble) bool) {
-	report := &o.n.peers[node].picture
-	report.ails = slices.DeleteFunc(report.ails, func(t Trouble) bool { return matches(model.Trouble(t)) })
+	report := &o.n.roster.Nodes[node].Report
+	report.Troubles = slices.DeleteFunc(report.Troubles, matches)
 }
 
 func (o outlet) ExpectGeneration(node int, generation uint64) {
-	o.n.peers[node].ExpectGeneration(generation)
+	o.n.roster.Nodes[node].ExpectGeneration(generation)
 }
 
-func (o outlet) WarnRarely(counter, key, text string) { o.n.complain(counter, key, Warn, "%s", text) }
-func (o outlet) RememberDecrypting(peers []string)    { o.n.do(RememberDecrypting{Peers: peers}) }
-func (o outlet) MayContinue(node int)                 { o.n.do(MayContinue{Node: o.n.peers[node].name}) }
-
-func (o outlet) Suspect(node int, dead bool) { o.n.do(Suspect{Node: o.n.peers[node].name, Dead: dead}) }
+func (o outlet) WarnRarely(counter, key, text string) {
+	o.n.log.Rarely(counter, key, model.Warn, "%s", text)
+}
+func (o outlet) RememberDecrypting(peers []string) { o.n.do(RememberDecrypting{Peers: peers}) }
+func (o outlet) MayContinue(node int)              { o.n.do(MayContinue{Node: o.n.roster.Nodes[node].Name}) }
+func (o outlet) Suspect(node int, dead bool) {
+	o.n.do(Suspect{Node: o.n.roster.Nodes[node].Name, Dead: dead})
+}
 
 func (o outlet) AlertLink(faulty bool, node, link, reason string) {
 	a := Alert{Event: AlertLinkWell, Node: node, Resource: link, Reason: reason}
@@ -65,28 +77,66 @@ func (o outlet) AlertLink(faulty bool, node, link, reason string) {
 	o.n.alert(a)
 }
 
+func (o outlet) AnnounceGroups(groups []int)   { o.n.do(Announce{Groups: groups}) }
+func (o outlet) QuorumTaken()                  { o.n.do(QuorumTaken{}) }
+func (o outlet) RecallStandby(resource string) { o.n.do(RecallStandby{Resource: resource}) }
+func (o outlet) Fenced(node string)            { o.n.do(WasReset{Node: node}) }
+func (o outlet) DistrustDevice(node string)    { o.n.do(ResetLied{Node: node}) }
+
+func (o outlet) ResetMachine(reason string, overdue bool) {
+	o.n.do(Emergency{Reason: reason, Overdue: overdue})
+}
+
+func (o outlet) PauseGroups(groups []int) {
+	o.n.do(PauseGroups{Groups: groups, Absent: o.n.groups.AbsentIn(groups)})
+}
+
+func (o outlet) FeedWatchdog() { o.n.do(Alive{}) }
+func (o outlet) ResumeGroups() { o.n.do(ResumeGroups{}) }
+
+func (o outlet) StatusChanged(m *message.Message) {
+	o.n.do(RunRC{Type: "status", Msg: m})
+	o.n.do(Deliver{Msg: m})
+}
+
+func (o outlet) Deliver(m *message.Message)          { o.n.do(Deliver{Msg: m}) }
+func (o outlet) RememberPeerAddrs(list []netip.Addr) { o.n.do(RememberPeerAddrs{list}) }
+func (o outlet) StoreCounter(value uint64)           { o.n.do(StoreCounter{Value: value}) }
+
+func (o outlet) AlertFenced(node, reason string) {
+	o.n.alert(Alert{Event: AlertResetDone, Node: node, Reason: reason})
+}
+
+func (o outlet) AlertNotFenced(node, reason string) {
+	o.n.alert(Alert{Event: AlertResetFailed, Node: node, Reason: reason})
+}
+
+func (o outlet) RememberPromises(of map[string]votes.Promise) {
+	a := RememberPromises{map[string]Promise{}}
+	for node, promise := range of {
+		a.Of[node] = Promise(promise)
+	}
+	o.n.do(a)
+}
+
+func (o outlet) SendStatus()                     { o.n.sendStatus() }
+func (o outlet) SendStatusWith(dt time.Duration) { o.n.sendStatusDT(dt) }
+func (o outlet) OwnTroubles() []model.Trouble    { return o.n.ails() }
+
 // The remaining requests can start or stop resources. None of them starts a group that this node does not own.
 
-// Restart queues a job that is dropped if the group is no longer ours when its turn comes.
-func (o outlet) Restart(monitor, from int) {
-	f, g := facts(o), o.n.cfg.Monitors[monitor].Group
-	j := o.n.queueJob(Restart, []int{g}, false, func([]int) {})
-	j.from, j.monitor = from, monitor
-	j.still = func() bool { return (f.Keeps(g) && f.settled(g)) || o.n.mutated(restartUnasked) }
-}
-
-// Restore queues a job that is dropped if the group no longer runs here when its turn comes.
-func (o outlet) Restore(g int, cancelled func()) {
-	j := o.n.queueJob(Restore, []int{g}, false, func([]int) { cancelled() })
-	j.still = func() bool { return facts(o).Keeps(g) }
-}
-
-func (o outlet) Leave(g int) { o.n.policy.leave(g) }
-
-func (o outlet) Emergency(reason string) { o.n.giveWay(reason) }
-
-func (o outlet) Withdraw() { o.n.withdraw() }
+func (o outlet) Restart(monitor, from int)       { o.n.recovery.Restart(monitor, from) }
+func (o outlet) Restore(g int, cancelled func()) { o.n.recovery.Restore(g, cancelled) }
+func (o outlet) Leave(g int)                     { o.n.policy.Leave(g) }
+func (o outlet) Emergency(reason string)         { o.n.selfstop.GiveWay(reason) }
+func (o outlet) Withdraw()                       { o.n.withdraw() }
 
 func (o outlet) RestartAbove(generation uint64, seenBy int) {
-	o.n.restartAbove(generation, o.n.peers[seenBy])
+	o.n.restartAbove(generation, o.n.roster.Nodes[seenBy])
 }
+
+func (o outlet) DeclareDead(p *roster.Peer) { o.n.declareDead(p) }
+func (o outlet) StopGroups(reason string)   { o.n.beginHalt(reason) }
+func (o outlet) MarkDead(p *roster.Peer)    { o.n.becomeDead(p) }
+func (o outlet) ResumeStop()                { o.n.resumeStop() }
+func (o outlet) Released(stuck []int)       { o.n.released(stuck) }

@@ -5,11 +5,10 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
-
-// This file chooses the commands with which an operator can continue without a lost node. Every text of the status that
-// recommends one of them is made from an Override, so that none lacks its risk.
 
 // Override is what the operator can run on this node, if the lost node cannot be brought back.
 type Override struct {
@@ -20,81 +19,26 @@ type Override struct {
 func (n *Node) viewOverrides(v *View) {
 	loss := WorstLoss(v.Groups)
 	for i := range v.Nodes {
-		p := n.otherNode(v.Nodes[i].Name)
+		p := n.roster.OtherNode(v.Nodes[i].Name)
 		if p == nil {
 			continue
 		}
-		if p.awaitsBoot() {
+		if p.AwaitsBoot() {
 			v.Nodes[i].PoweredOn = true
-		} else if commands := n.overrideCommands(p, loss); len(commands) > 0 {
+		} else if commands := n.failover.OverrideCommands(p, loss.Answer); len(commands) > 0 {
 			v.Nodes[i].Override = &Override{commands, loss}
 		}
 	}
 }
 
-func (n *Node) overrideCommands(p *peer, loss DataLoss) (commands []string) {
-	if !n.commUp || p.stays() || n.returns(p) || n.quorate() && !p.shutDown() && n.recent(p.vote.raw) || n.fence.drbddAnswers() {
-		return nil
-	}
-	if slices.ContainsFunc(n.mirrors, func(m mirror.MirrorView) bool { return arbiter.NoCopy(m.Disk) && !n.disabledGroup(m) }) {
-		return nil // Only p has the data.
-	}
-	force := ""
-	if loss.Answer == arbiter.CertainLoss {
-		force = " --force"
-	}
-	switch {
-	case p.status == StatusDead && (n.peerWait.awaits(p) || p.isLeft()):
-		commands = append(commands, "hb_takeover"+force)
-	case n.needsConfirmation(p):
-		commands = append(commands, "hb_takeover --off "+p.name+force)
-	}
-	confirms := len(commands) > 0
-	undecided := n.fencePending(p) && !p.Fence().Failed || n.votes() && !n.quorum.evidence().MayContinue() && !n.handsOff()
-	for _, m := range n.mirrors {
-		command := ""
-		switch t := n.MirrorEvidence(m.Resource()).Tracking; {
-		case n.disabledGroup(m):
-		case t != nil && (t.NeedsForce() || confirms && t.Disk == arbiter.NeverMet && !n.witness.Elected()):
-			command = "drbdadm primary --force " + m.Resource()
-		case !confirms && !undecided && m.AwaitsFencing():
-			command = "drbdadm resume-io " + m.Resource()
-		}
-		if command != "" && !slices.Contains(commands, command) {
-			commands = append(commands, command)
-		}
-	}
-	return commands
-}
-
-func (n *Node) disabledGroup(m mirror.MirrorView) bool {
-	g := n.layout.GroupIndex(m.Group)
-	return g < 0 || n.disabled(g)
-}
-
-// needsConfirmation reports whether something waits until the operator confirms that p is off.
-func (n *Node) needsConfirmation(p *peer) bool {
-	b := &n.quorum
-	stopsItself := n.votes() && b.evidence().MayTakeOver() && !b.stoppedBy(p).IsZero()
-	if s := p.Fence(); b.awaitsOperator(p) || s != nil && s.Failed && s.TriesLeft == 0 && p.declaredDead() && !stopsItself {
-		return true
-	}
-	for _, m := range n.tracked() {
-		if t := n.tracking(m); m.Group != "" && p.declaredDead() && t.Obstacle() != "" && !t.NeedsForce() {
-			return true // failover_lease has expired.
-		}
-	}
-	return false
-}
-
 // advice returns the risk, the safe way and the commands for the lost node p. It is empty if no
 // command would help.
-func (v *View) advice(p *peer) string {
-	o := v.Nodes[slices.IndexFunc(v.Nodes, func(n NodeView) bool { return n.Name == p.name })].Override
+func (v *View) advice(p *roster.Peer) string {
+	o := v.Nodes[slices.IndexFunc(v.Nodes, func(n NodeView) bool { return n.Name == p.Name })].Override
 	if o == nil {
 		return ""
 	}
-	ways := "start " + p.name + " or reconnect it, or make sure that it is powered off and "
+	ways := "start " + p.Name + " or reconnect it, or make sure that it is powered off and "
 	commands := `"` + strings.Join(o.Commands, `" and then "`) + `"`
 	if o.DataLoss.Answer == arbiter.NoLoss {
 		return ways + "run " + commands + ", which loses no data"
@@ -105,9 +49,38 @@ func (v *View) advice(p *peer) string {
 // withAdvice adds the way out to the problem of a mirror whose writes wait for a lost peer.
 func (n *Node) withAdvice(v *View, t Trouble) Trouble {
 	waits := func(m mirror.MirrorView) bool { return m.Name == t.Subject && m.AwaitsFencing() }
-	if i := slices.IndexFunc(n.others, func(p *peer) bool { return v.advice(p) != "" }); i >= 0 &&
-		t.Kind == KindMirrorSuspended && slices.ContainsFunc(n.mirrors, waits) {
-		t = t.advise(v.advice(n.others[i]))
+	if i := slices.IndexFunc(n.roster.Others, func(p *roster.Peer) bool { return v.advice(p) != "" }); i >= 0 &&
+		t.Kind == KindMirrorSuspended && slices.ContainsFunc(n.storage.Mirrors, waits) {
+		t = t.advise(v.advice(n.roster.Others[i]))
 	}
 	return t
+}
+
+// DataLoss is the answer of package arbiter for one or more mirrors. The zero value means no.
+type DataLoss storage.DataLoss
+
+func (d DataLoss) worse(other DataLoss) DataLoss {
+	if other.Answer.Exceeds(d.Answer) || other.Answer == d.Answer && other.Since.Before(d.Since) {
+		return other
+	}
+	return d
+}
+
+// WorstLoss returns the answer for a takeover of all these groups.
+func WorstLoss(groups []GroupView) DataLoss {
+	loss := DataLoss{Answer: arbiter.NoLoss}
+	for _, g := range groups {
+		loss = loss.worse(g.DataLoss)
+	}
+	return loss
+}
+
+func (n *Node) viewDataLoss(v *View) {
+	for _, m := range n.storage.Mirrors {
+		if g := n.cfg.Layout.GroupIndex(m.Group); g >= 0 && len(n.roster.Others) > 0 {
+			if loss := n.storage.DataLoss(g, m.Resource()); loss.Answer != arbiter.NoLoss {
+				v.Groups[g].DataLoss = v.Groups[g].DataLoss.worse(DataLoss(loss))
+			}
+		}
+	}
 }

@@ -1,139 +1,125 @@
 package cluster
 
 import (
-	"time"
-
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/classic"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/legacy"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/pergroup"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/unmanaged"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
-// policy decides who runs the groups. The node calls it with facts about the peers
-// and with resource messages; it answers with messages and jobs.
-type policy interface {
-	commUp()                                                   // we are active
-	proved(p *peer)                                            // p answered us: what it says from now on is of the present
-	becameActive(p *peer)                                      // p says st=active
-	restarted(p *peer)                                         // p runs with a higher generation
-	returned(p *peer)                                          // p was declared dead, but is alive in the same run
-	takeOver(p *peer)                                          // p is dead and fenced, or need not be
-	waitReset(p *peer)                                         // p is dead, and another node resets it
-	notReset(p *peer)                                          // p was taken for reset, and lives
-	wasReset(p *peer, gen uint64)                              // its run gen was reset, and p is up again in another run
-	mayHold(p *peer) bool                                      // p, if it is not really dead, may run something
-	mayRun(p *peer, group int) bool                            // p may run the group now, so the gate must not start it here
-	permits(group int) bool                                    // the configuration allows the group on this node
-	mayAsk() bool                                              // a standby request may be sent now
-	left(p *peer)                                              // p released everything and stops
-	starting(p *peer, m *message.Message)                      // also our own
-	resource(p *peer, m *message.Message)                      // also our own
-	ask(p *peer, m *message.Message)                           // ask_resources, also our own
-	takeoverRequest(p *peer, m *message.Message)               // hb_takeover run on p
-	fencedBy(p *peer, m *message.Message)                      // stonith message, also our own
-	message(p *peer, t string, m *message.Message) (mine bool) // any other type
-	whose(group int) (w whose, owner string)                   // who may start it now
-	keeps(group int) bool                                      // it has run here, and we restarted in place
-	tookOver(group int) bool                                   // this node has it because its owner seemed dead
-	startAgain(g int) (done bool)                              // the cause of its failed start has passed
-	startedByHand(failed []int)                                // somebody had groups of ours started
-	couldLeave(group int) bool                                 // another node may have a group that runs here, now
-	leave(group int)                                           // it shall; those of together go with it
-	together(group int) []int
-	givable(class Class) (holds, now bool) // whether this node holds groups of the class, and can hand them over now
-	returns(group int) bool                // it goes home by itself
-	offered(group int) bool                // no other node is asked to take it, should it not start here
-	moving() bool                          // a hand-over is under way
-	rest()                                 // maintenance begins
-	resume()                               // it is over: what does not run of ours is started
-	asFound()                              // it is over before communication is up: only what runs is ours
-	aside(p *peer)                         // p is dead, and this node takes nothing from it
-	stop()                                 // graceful stop: release everything, then n.released
-	idle() bool                            // nothing is in motion: a reload may happen
-	saved() Saved
-	timers()
-	next() time.Time
-	view(v *View)
-	recoverer(p *peer) bool        // this node is the one that fences p
-	patience(p *peer) arbiter.Rank // and waits so many delays before it does (duel.go)
-}
+// This file implements "failover per-group". Two nodes that both have the setting run the policy of larger clusters,
+// many, in place of classic. Each node changes its policy by itself, so for a moment the two may differ. That is safe:
+// many starts nothing without a grant, which classic never gives, and it reports a class as held while it has any
+// group of it, so classic leaves that class alone.
 
-// base has the answers of a policy that does not care.
-type base struct{}
+// The values of View.Failover.
+const (
+	FailoverPerGroup = "per-group"
+	FailoverPerNode  = "per-node" // All groups of a preferred node move together.
+)
 
-func (base) commUp()                                                   {}
-func (base) proved(p *peer)                                            {}
-func (base) becameActive(p *peer)                                      {}
-func (base) restarted(p *peer)                                         {}
-func (base) returned(p *peer)                                          {}
-func (base) takeOver(p *peer)                                          {}
-func (base) waitReset(p *peer)                                         {}
-func (base) notReset(p *peer)                                          {}
-func (base) wasReset(p *peer, gen uint64)                              {}
-func (base) mayRun(*peer, int) bool                                    { return true }
-func (base) permits(int) bool                                          { return true }
-func (base) mayAsk() bool                                              { return true }
-func (base) left(p *peer)                                              {}
-func (base) starting(p *peer, m *message.Message)                      {}
-func (base) resource(p *peer, m *message.Message)                      {}
-func (base) ask(p *peer, m *message.Message)                           {}
-func (base) takeoverRequest(p *peer, m *message.Message)               {}
-func (base) fencedBy(p *peer, m *message.Message)                      {}
-func (base) message(p *peer, t string, m *message.Message) (mine bool) { return false }
-func (base) whose(int) (whose, string)                                 { return unsettled, "" }
-func (base) tookOver(int) bool                                         { return false }
-func (base) keeps(int) bool                                            { return true }
-func (base) startedByHand([]int)                                       {}
-func (base) couldLeave(int) bool                                       { return false }
-func (base) leave(int)                                                 {}
-func (base) together(g int) []int                                      { return []int{g} }
-func (base) givable(Class) (holds, now bool)                           { return false, false }
-func (base) returns(int) bool                                          { return false }
-func (base) offered(int) bool                                          { return false }
-func (base) moving() bool                                              { return false }
-func (base) rest()                                                     {}
-func (base) resume()                                                   {}
-func (base) asFound()                                                  {}
-func (base) aside(*peer)                                               {}
-func (base) idle() bool                                                { return true }
-func (base) saved() Saved                                              { return Saved{} }
-func (base) timers()                                                   {}
-func (base) next() (t time.Time)                                       { return t }
-func (base) recoverer(p *peer) bool                                    { return true }
-func (base) patience(p *peer) arbiter.Rank                             { return 0 }
-
-// unmanaged is the policy of -M: this daemon starts and stops nothing.
-type unmanaged struct {
-	base
-	n *Node
-}
-
-func (u *unmanaged) stop()                { u.n.released(nil) }
-func (u *unmanaged) view(v *View)         { v.Holds, v.Stable, v.ResState = "none", true, "unmanaged" }
-func (u *unmanaged) mayHold(*peer) bool   { return false }
-func (u *unmanaged) recoverer(*peer) bool { return false }
-
-func (u *unmanaged) starting(p *peer, m *message.Message) {
-	if p != u.n.self {
-		u.n.send(message.New("t", "resource", "rsc_hold", "none", "rtype", "full", "isstable", "1"))
+// initPolicy chooses the first policy. An incarnation goes on with the policy of the previous one.
+func (n *Node) initPolicy(saved policy.Saved) {
+	switch cfg := n.cfg; {
+	case cfg.NoResources:
+		n.policy.Policy = unmanaged.New(n.roster, outlet{n})
+	case len(cfg.Nodes) <= 2 && cfg.AutoFailback == model.FailbackLegacy:
+		n.policy.Policy = legacy.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.votes, n.failover, n.gate, outlet{n})
+	case len(cfg.Nodes) > 2, len(cfg.Nodes) == 2 && (saved.PerGroup || cfg.PerGroup && saved.Held == model.HoldNone):
+		n.usePerGroup().Restore(saved)
+	default:
+		n.useClassic().Restore(saved)
 	}
 }
 
-// newReport begins the message in which a node of ours says what it holds.
-func newReport(held Class, stable bool, info string) *message.Message {
-	m := message.New("t", "resource", "rsc_hold", held.String(), "rtype", "full", "isstable", "0")
-	if stable {
-		m.Set("isstable", "1")
-	}
-	if info != "" {
-		m.Set("info", info)
-	}
-	m.Set(extension, "1")
-	return m
+func (n *Node) useClassic() *classic.Policy {
+	p := classic.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.votes, n.storage, n.failover, n.gate,
+		n.fitness, n.carriers, n.services, outlet{n})
+	n.policy.Policy = p
+	return p
 }
 
-// classAt is what group g is to p: local or foreign.
-func (n *Node) classAt(p *peer, g int) Class {
-	if n.cfg.Groups[g].Home == p.name {
-		return HoldLocal
+func (n *Node) usePerGroup() *pergroup.Policy {
+	p := pergroup.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.votes, n.storage, n.failover, n.gate,
+		n.fitness, n.carriers, n.clones, &n.dice, n.services, outlet{n})
+	n.policy.Policy = p
+	return p
+}
+
+// perGroupObstacle returns why the two nodes cannot agree on per-group failover, or "" if they do agree. known is false
+// as long as the peer has not shown what it supports.
+func perGroupObstacle(cfg *settings.Config, p *roster.Peer) (why string, known bool) {
+	if !p.Stays() || !p.Proved() {
+		return "", false
 	}
-	return HoldForeign
+	switch {
+	case !p.Heartbeatd:
+		return p.Name + " runs Heartbeat 3.0.6", true
+	case p.Unclean.Classes != model.HoldNone:
+		return p.Name + " may still run groups that Heartbeat 3.0.6 has started", true
+	case p.Report.At.IsZero():
+		return "", false
+	case !cfg.PerGroup:
+		return cfg.Node + " does not have the setting", true
+	case !p.Report.PerGroup:
+		return p.Name + " does not have the setting, or runs an older release", true
+	}
+	return "", true
+}
+
+// choosePolicy changes the policy of two nodes when the other one is called for and nothing is in motion. The change moves
+// no group.
+func (n *Node) choosePolicy() {
+	k, perGroup := n.policy.Policy.(*pergroup.Policy)
+	if len(n.roster.Others) != 1 || !perGroup && !n.cfg.PerGroup {
+		return
+	}
+	p := n.roster.Other()
+	why, known := perGroupObstacle(n.cfg, p)
+	if !known || !n.groups.Jobs.Idle() || n.life.Stopping() {
+		return
+	}
+	switch c, _ := n.policy.Policy.(*classic.Policy); {
+	case perGroup && why != "" && k.CanEnd(p):
+		n.log.Infof("all groups of a preferred node fail over together, because \"failover per-group\" needs both nodes: %s", why)
+		n.useClassic().Adopt(k.AsClasses())
+	case c != nil && why == "" && !c.Moving():
+		n.log.Infof("each group fails over on its own from now on (failover per-group)")
+		n.usePerGroup().Adopt(c.AsGroups())
+	default:
+		return
+	}
+	p.Claims = roster.Claims{MayHold: true}
+	if n.life.Joined {
+		n.policy.Joined()
+	}
+}
+
+// viewFailover shows how groups move, and warns if that is not what haext.cf says.
+func (n *Node) viewFailover(v *View) {
+	k, perGroup := n.policy.Policy.(*pergroup.Policy)
+	v.Failover = FailoverPerNode
+	if perGroup {
+		v.Failover = FailoverPerGroup
+	}
+	if len(n.roster.Others) != 1 || n.cfg.NoResources {
+		return
+	}
+	p := n.roster.Other()
+	why, _ := perGroupObstacle(n.cfg, p)
+	if n.cfg.AutoFailback == model.FailbackLegacy {
+		why = "it needs auto_failback on or off in ha.cf"
+	}
+	switch {
+	case why == "":
+	case perGroup && k.SplitClasses(p) != model.HoldNone:
+		v.addTrouble(Trouble{Node: n.cfg.Node, Kind: "per_group_ending", Subject: p.Name, Text: "failover per-group is still in effect although " + why +
+			": bring the groups of each preferred node together with hb_standby or hb_takeover"})
+	case !perGroup && n.cfg.PerGroup:
+		v.addTrouble(Trouble{Node: n.cfg.Node, Kind: "per_group_not_enforced", Subject: p.Name, Text: "failover per-group is not enforced: " + why})
+	}
 }

@@ -1,12 +1,8 @@
 package cluster
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
-	"strings"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 )
 
@@ -44,7 +40,7 @@ const (
 	KindGroupFailed = "start_failed"
 	KindStopFailed  = "stop_failed"
 	KindGroupTwice  = "group_runs_twice"
-	KindOther       = "other"
+	KindOther       = model.KindOther
 )
 
 // Warn adds a warning that is not a Trouble: the summary names it only if it has nothing else to name.
@@ -59,63 +55,4 @@ func (v *View) warn(t Trouble) {
 
 func (t Trouble) advise(remedy string) Trouble {
 	return exportTrouble(importTrouble(t).Advise(problem.AfterSemicolon, remedy))
-}
-
-// fieldKinds has KIND:SUBJECT for each entry of fieldAils, with a | between them.
-const fieldKinds = "hbd_kinds"
-
-// troublesToSend are this node's problems, at most maxTroubles. If there are more, the critical ones are kept and the
-// last entry counts the rest.
-func (n *Node) troublesToSend() []Trouble {
-	list := n.ails()
-	if len(list) <= maxTroubles {
-		return list
-	}
-	warnings := slices.DeleteFunc(slices.Clone(list), func(t Trouble) bool { return t.Critical })
-	list = append(slices.DeleteFunc(list, func(t Trouble) bool { return !t.Critical }), warnings...)
-	rest := list[maxTroubles-1:]
-	text := fmt.Sprintf("%s has %d more problems", n.cfg.Node, len(rest))
-	return append(list[:maxTroubles-1], Trouble{Kind: "more_problems", Text: text, Critical: rest[0].Critical}.advise("hb_mon on that node lists them"))
-}
-
-func writeKinds(list []Trouble) string {
-	entries := make([]string, len(list))
-	for i, t := range list {
-		entries[i] = cmp.Or(t.Kind, KindOther) + ":" + oneField(t.Subject)
-	}
-	return strings.Join(entries, "|")
-}
-
-// readKinds completes the troubles that came in the same message. A field that does not match them is ignored.
-func readKinds(field string, list []Trouble) {
-	entries := strings.SplitN(field, "|", maxTroubles+1)
-	if len(entries) != len(list) {
-		return
-	}
-	for i, entry := range entries {
-		if kind, subject, ok := strings.Cut(entry, ":"); ok && validKind(kind) {
-			list[i].Kind, list[i].Subject = kind, oneField(subject)
-		}
-	}
-}
-
-// fieldParts has the lengths of the parts of each entry of fieldAils, with a | between them.
-const fieldParts = "hbd_parts"
-
-func writeParts(list []Trouble) string {
-	entries := mapList(list, func(t Trouble) string { return importTrouble(t).Lengths(oneField(t.Text)) })
-	return strings.TrimRight(strings.Join(entries, "|"), "|")
-}
-
-func readParts(field string, list []Trouble) {
-	for i := 0; i < len(list) && field != ""; i++ {
-		var lengths string
-		lengths, field, _ = strings.Cut(field, "|")
-		list[i] = exportTrouble(importTrouble(list[i]).WithLengths(lengths))
-	}
-}
-
-func validKind(kind string) bool {
-	const longest = 40
-	return kind != "" && len(kind) <= longest && strings.Trim(kind, "abcdefghijklmnopqrstuvwxyz0123456789_") == ""
 }

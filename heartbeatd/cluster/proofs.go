@@ -4,13 +4,16 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // The proofs behind OK decide nothing. The core gives them its evidence, and carries each daemon's report to the peers.
 
-const fieldProofs = "hbd_proofs"
+// This file answers whether this node may direct the clients of a group to itself (announce in haext.cf). It only reads
+// the node's state. The reconciler that acts on the answer is in package announce.
 
 // ProofReport replaces what this node sends about its proofs. The peers find it in NodeView.ProofReport.
 type ProofReport string
@@ -36,37 +39,92 @@ func (n *Node) CheckedAt(g int) time.Time { return n.services.PassedAt(g) }
 // Readiness asks the rules of a failover about the running group g of v, which is this node's View with its fence devices.
 func (n *Node) Readiness(v *View, g int) arbiter.Readiness {
 	group := &v.Groups[g]
-	owner, r := n.byName[group.Owner], arbiter.Readiness{Now: n.now}
-	for _, p := range n.peers {
-		if p == owner || !n.allowed(p, g) || owner != n.self && p != n.self {
+	owner, r := n.roster.ByName[group.Owner], arbiter.Readiness{Now: n.clock.Now}
+	for _, p := range n.roster.Nodes {
+		if p == owner || !n.roster.Allowed(p, g) || owner != n.roster.Self && p != n.roster.Self {
 			continue // A standby speaks only for itself.
 		}
 		r.Allowed++
-		if !p.available() || p.leaving() || n.handsOff() {
+		if !p.Available() || p.Leaving() || n.life.InMaintenance() {
 			continue
 		}
 		r.Available++
-		if !slices.ContainsFunc(group.Unfit, func(u UnfitView) bool { return u.Node == p.name }) {
+		if !slices.ContainsFunc(group.Unfit, func(u UnfitView) bool { return u.Node == p.Name }) {
 			r.Fit++
 		}
 	}
-	fenceDecides := n.votes() && n.partner() != nil && n.witness.State().Keeps() && n.quorum.loss(n.other()).CanFence()
-	if q := v.Quorum; n.votes() {
-		r.LacksVote = 2*(q.Votes-1) <= q.Expected && !fenceDecides || n.partner() != nil && n.witness.State().Word != quorum.Both
+	fenceDecides := n.votes.Enforced() && n.roster.Partner() != nil && n.witness.State().Keeps() && n.votes.Loss(n.roster.Other()).CanFence()
+	if q := v.Quorum; n.votes.Enforced() {
+		r.LacksVote = 2*(q.Votes-1) <= q.Expected && !fenceDecides || n.roster.Partner() != nil && n.witness.State().Word != quorum.Both
 	}
-	if owner == n.self {
-		moves := n.monitored(g) && !n.cfg.FailedStay && n.cfg.AutoFailback != FailbackLegacy
+	if owner == n.roster.Self {
+		moves := n.groups.Monitored(g) && !n.cfg.FailedStay && n.cfg.AutoFailback != model.FailbackLegacy
 		r.Barred = moves && facts{n}.FailoverObstacle(g) != ""
 		return r
 	}
 	r.LosesData, r.NeedsFence = group.DataLoss.Text != "", n.cfg.Fencing
-	if n.votes() {
-		r.NeedsFence = fenceDecides || n.quorum.stoppedBy(owner).IsZero()
+	if n.votes.Enforced() {
+		r.NeedsFence = fenceDecides || n.votes.StoppedBy(owner).IsZero()
 	}
 	for _, d := range v.FenceDevices {
-		if d.For == owner.name && d.State == FenceProven && d.Proven.After(r.FenceAnswer) {
+		if d.For == owner.Name && d.State == FenceProven && d.Proven.After(r.FenceAnswer) {
 			r.FenceAnswer = d.Proven
 		}
 	}
 	return r
+}
+
+// Role is what a node does with a group.
+type Role uint8
+
+// The roles.
+const (
+	RoleStandby  Role = iota // The group does not run here, is paused, or is about to be stopped.
+	RoleStarting             // The group is being started here.
+	RoleActive               // The group runs here.
+)
+
+// Serving describes this node's part in serving one group. It is comparable.
+type Serving struct {
+	Role Role
+	// Hold says why an active node must not direct traffic to itself now. It is empty if the node may.
+	Hold string
+	// ActivePeer is another node that runs the group, or is empty.
+	ActivePeer string
+	// Membership changes whenever a peer is lost, returns or restarts.
+	Membership uint64
+}
+
+// AnnouncementView is the state of one announce line on the reporting node.
+type AnnouncementView struct {
+	Subject  string    `json:"subject"` // the address, or the DNS name
+	Method   string    `json:"method"`  // route, dns or program
+	Group    string    `json:"group"`
+	State    string    `json:"state"`            // standby, pending, announced, unconfirmed or failed
+	Target   string    `json:"target,omitempty"` // where the last read on the active node found the traffic to go
+	Reason   string    `json:"reason,omitempty"` // the last error
+	LastRead time.Time `json:"last_read,omitzero"`
+}
+
+// Serving returns this node's part in serving group g, as of the last Step.
+func (n *Node) Serving(g int) (s Serving) {
+	const prime = 1099511628211 // of the FNV hash
+	for _, p := range n.roster.Others {
+		s.Membership *= prime
+		if p.Alive() {
+			s.Membership += p.Generation() + 1
+		}
+	}
+	if p := n.reports.ActivePeer(g); p != nil {
+		s.ActivePeer = p.Name
+	}
+	stopQueued := slices.ContainsFunc(n.groups.Jobs.Queue, func(j *groups.Job) bool { return j.Kind == model.Release && slices.Contains(j.Groups, g) })
+	switch state := n.groups.Here[g].State; {
+	case stopQueued, n.selfstop.Pause.Stage != arbiter.NotPaused:
+	case state == model.GroupStarting:
+		s.Role = RoleStarting
+	case state == model.GroupRunning:
+		s.Role, s.Hold = RoleActive, n.gate.ServingHold(g)
+	}
+	return s
 }

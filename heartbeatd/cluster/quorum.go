@@ -1,140 +1,183 @@
 package cluster
 
 import (
-	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/internal/witnessclient"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file collects the evidence about quorum (no_quorum of haext.cf) for package arbiter.
+// This file connects the node with package witnessclient.
 
-// quorumEvidence derives who hears whom, and by when a lost peer has stopped. It has no state and decides nothing.
-type quorumEvidence struct{ n *Node }
+// Quorum is what haext.cf and the disk say about going on without others.
+type Quorum struct {
+	Policy  quorum.Policy
+	Time    time.Duration // after deadtime: by then all has stopped here
+	Witness string        // of two nodes: the tie-breaker; "": none
+	Mind    quorum.Mind   // what the disk has
+	Poll    time.Duration // If the witness is a bucket, an idle node sends a request only this often. Otherwise it is 0.
 
-func (e *quorumEvidence) evidence() arbiter.Quorum {
-	q := arbiter.Quorum{Enforced: e.n.votes(), Witness: e.n.partner() != nil, State: e.n.witness.State()}
-	switch {
-	case q.Witness, !e.n.quorate():
-	case e.majorityIsAsked():
-		q.Majority = arbiter.MajorityAlive
-	case e.majorityStays():
-		q.Majority = arbiter.MajorityWithDead
-	case e.majority():
-		q.Majority = arbiter.MajorityWithLeft
-	}
-	return q
-}
-
-func (e *quorumEvidence) loss(p *peer) arbiter.Loss {
-	return arbiter.Loss{
-		Quorum: e.evidence(), Now: e.n.now, StoppedBy: e.stoppedBy(p), Left: p.shutDown(), Joined: p.vote.joined, FenceDevice: e.n.cfg.Fencing,
-	}
-}
-
-// without is what this node may do without p, for a DRBD Primary that has lost it.
-func (e *quorumEvidence) without(p *peer) quorum.Right {
-	l := e.loss(p)
-	if e.n.mutated(goOnUnasked) && l.Enforced && !l.MayContinue() {
-		return quorum.GoesOn
-	}
-	return l.Right(l.Enforced && e.heardSince())
-}
-
-// heardSince: enough others have heard this node since the last death. One that is cut off from all others still counts them
-// when it calls the first one dead.
-func (e *quorumEvidence) heardSince() bool {
-	at := e.confirmedBy(func(p *peer) bool { return !p.declaredDead() || p.shutDown() }) // not by the last packet of one that was reset
-	for _, p := range e.n.peers {
-		if !p.shutDown() && !at.After(p.vote.deadAt) {
-			return false
-		}
-	}
-	return true
-}
-
-// nextStep is when the failover from the lost node p can go on: this node may request the vote, or p has had the time to
-// stop. Zero means that it waits for no such time.
-func (e *quorumEvidence) nextStep(p *peer) time.Time {
-	var t earliest
-	if !p.vote.failover.Waits() || !e.n.votes() {
-		return t.at
-	}
-	if at := e.stoppedBy(p); at.After(e.n.now) {
-		t.add(at)
-	}
-	if e.n.witness.State().MayAsk() && e.n.witness.NextRequest().After(e.n.now) {
-		t.add(e.n.witness.NextRequest())
-	}
-	return t.at
-}
-
-// goodbye handles the graceful stop of p. With a witness, this node first becomes alone.
-func (e *quorumEvidence) goodbye(p *peer, m *message.Message) {
-	n := e.n
-	if n.partner() != p || !n.votes() {
-		n.takeOverReleased(p)
-		return
-	}
-	e.readVote(p, m.Get(fieldQuorum))
-	p.vote.off, p.vote.failover = arbiter.MayRun, arbiter.AwaitQuorum
-	if p.vote.mind.Word == quorum.Out {
-		p.vote.off = arbiter.KnownOff
-	}
+	Unwritten *Unwritten // from the last NoteUnwritten since the machine booted
 }
 
 func (n *Node) quorumTimers() {
-	n.quorum.newQuorumTimers()
-	if !n.quorate() {
+	n.votes.ApplyChange()
+	if !n.votes.Configured() {
 		return
 	}
-	n.quorum.rememberPromises()
-	for _, p := range n.peers { // to the very end: a DRBD Primary may still ask
-		switch {
-		case !p.declaredDead():
-			p.vote.deadAt = time.Time{}
-		case p.vote.deadAt.IsZero():
-			p.vote.deadAt = n.now
-			p.vote.overlap.forced, p.vote.overlap.keptWhenLost = false, p.inMaintenance()
-		}
-	}
-	if n.shutdown.phase == lingering {
+	n.votes.RememberPromises()
+	n.votes.NoteDeaths()
+	if n.life.Phase == lifecycle.Lingering {
 		return
 	}
-	n.witnessTimers()
-	for _, p := range n.others {
-		if p.vote.failover.Waits() && n.shutdown.phase == running {
-			n.reconsiderFailover(p)
+	n.election.Timers()
+	for _, p := range n.roster.Others {
+		if n.votes.Of(p).Failover.Waits() && !n.life.Stopping() {
+			n.failover.Reconsider(p)
 		}
 	}
-	n.shutdown.haltTimers()
+	n.selfstop.Enforce()
 }
 
-// mayStart reports whether no_quorum lets a job start groups now.
-func (e *quorumEvidence) mayStart() bool {
-	n := e.n
-	s := arbiter.Start{Quorum: e.evidence()}
-	if p := n.partner(); p != nil && p.together() {
-		s.InContact, s.First, s.Peer = true, n.self.index == 0, p.vote.mind
-		s.Overdue = n.cfg.Quorum.Policy == quorum.Stop && n.now.After(n.shutdown.stopBegin()) && !n.mutated(startUnheard)
+// QuorumTaken says that Config.NextQuorum holds from here on.
+type QuorumTaken struct{}
+
+func (QuorumTaken) action() {}
+
+// SameLines: nothing in the lines has changed.
+func (q Quorum) SameLines(o Quorum) bool {
+	return q.Policy == o.Policy && q.Time == o.Time && q.Witness == o.Witness
+}
+
+// Promise is that of one node.
+type Promise votes.Promise
+
+// RememberPromises keeps them on the disk, by node, for the next run's Promises.
+type RememberPromises struct{ Of map[string]Promise }
+
+func (RememberPromises) action() {}
+
+type (
+	// AskWitness sends a request to the witness. WitnessSaid ends it, and a later request replaces it.
+	AskWitness struct {
+		ID uint64
+		Do quorum.Op
+		// Word is the state of this node, for quorum.Asker.Word. A witness that has restarted needs it.
+		Word string
+		// Standing, Lease and StateCounter are those of quorum.Request.
+		Standing     quorum.Standing
+		Lease        time.Duration
+		StateCounter uint64
 	}
-	return s.Allowed()
+
+	// WitnessSaid is the answer. Holder has the vote, and is empty if the vote is free.
+	WitnessSaid struct {
+		ID     uint64
+		Holder string
+		// The remaining fields are those of quorum.Answer.
+		Waiting      bool
+		Disk         string
+		Refused      bool
+		Duplicate    string
+		StateCounter uint64
+
+		// Only a bucket sets these.
+		Failure string        // If it is set, there is no answer, and this is the cause.
+		Took    time.Duration // The request took this long, and may have begun before the one with this ID.
+	}
+
+	// KeepMind writes hb_quorum. MindKept ends it.
+	KeepMind struct {
+		ID   uint64
+		Mind quorum.Mind
+	}
+
+	// MindKept reports whether the state is on disk.
+	MindKept struct {
+		ID uint64
+		OK bool
+	}
+)
+
+func (AskWitness) action() {}
+func (KeepMind) action()   {}
+func (WitnessSaid) event() {}
+func (MindKept) event()    {}
+
+// Unwritten is a quorum state that a node has acted on while its disk may hold another one.
+type Unwritten struct {
+	Mind     quorum.Mind
+	Harmless bool // every state that the disk may hold is quorum.Mind.Harmless
 }
 
-// takenMeanwhile: one of the groups runs on the partner, which may have gone on alone while their start waited here. It is
-// settled who keeps it, and that waits for its stop.
-func (e *quorumEvidence) takenMeanwhile(groups []int) bool {
-	n := e.n
-	p := n.partner()
-	return p != nil && !n.mutated(startWhatWaited) && slices.ContainsFunc(groups, func(g int) bool {
-		state := n.groupAt(p, g)
-		return state.runs() && state != GroupStuck
-	})
+// NoteUnwritten keeps State in memory that outlives the daemon but not a reboot, for the next daemon's Quorum.Unwritten.
+// It must be done before the actions that follow it. A nil State means that the disk has caught up.
+type NoteUnwritten struct{ State *Unwritten }
+
+func (NoteUnwritten) action() {}
+
+func (n *Node) witnessSaid(ev WitnessSaid) {
+	if n.cfg.Mutated(mutation.IgnoreRefusal) {
+		ev.Holder = n.cfg.Node
+	}
+	if n.roster.Partner() != nil {
+		n.witness.Receive(witnessclient.Answer(ev))
+	}
 }
 
-// needsVoteAgainst reports whether a witness decides between this node and p, and this node has not won that vote yet.
-func (e *quorumEvidence) needsVoteAgainst(p *peer) bool {
-	return e.n.partner() == p && !e.n.witness.State().Takes()
+func (n *Node) mindKept(ev MindKept) {
+	stored := n.witness.Stored(ev.ID, ev.OK)
+	if stored && n.life.SaysGoodbye && n.life.Phase == lifecycle.Releasing {
+		n.shutdown.at = n.clock.Now
+	}
+}
+
+type witnessFacts struct{ facts }
+
+func (f witnessFacts) ChangesWitness() bool         { return f.n.votes.LeavesWitness() }
+func (f witnessFacts) PeerOverratesCopy() bool      { return f.n.storage.PeerOverratesCopy() }
+func (f witnessFacts) SoleOwner() bool              { return f.n.storage.SoleOwner() }
+func (f witnessFacts) CanFence() bool               { return f.n.cfg.Fencing }
+func (f witnessFacts) WritesAlone() bool            { return f.n.storage.WritesAlone() }
+func (f witnessFacts) Peer() witnessclient.Peer     { return f.n.election.Peer() }
+func (f witnessFacts) Candidate() arbiter.Candidate { return f.n.election.Candidate() }
+
+type witnessOutlet struct{ outlet }
+
+func (o witnessOutlet) Store(id uint64, state quorum.Mind) { o.n.do(KeepMind{ID: id, Mind: state}) }
+func (o witnessOutlet) RestartStopTime()                   { o.n.votes.RestartStopTime() }
+
+func (o witnessOutlet) NoteUnwritten(state *witnessclient.Unwritten) {
+	o.n.do(NoteUnwritten{State: (*Unwritten)(state)})
+}
+
+func (o witnessOutlet) Request(id uint64, op quorum.Op, lease time.Duration) {
+	n := o.n
+	n.do(AskWitness{ID: id, Do: op, Word: n.witness.State().Word.String(), Standing: n.votes.Standing(n.roster.Other()), Lease: lease, StateCounter: n.counter.Value()})
+}
+
+func (o witnessOutlet) StateChanged() {
+	n := o.n
+	n.votes.NoteAgreement(n.roster.Other())
+	if n.life.Phase != lifecycle.Lingering && !n.life.Exiting {
+		n.sendStatus()
+	}
+}
+
+func (o witnessOutlet) CompareCounter(value uint64) {
+	if o.n.counter.Compare(value) {
+		o.n.storage.DistrustRecords("the witness")
+	}
+}
+
+func (o witnessOutlet) AlertWitness(lost bool, reason string) {
+	a := Alert{Event: AlertWitnessBack, Reason: reason}
+	if lost {
+		a.Event = AlertWitnessLost
+	}
+	o.n.alert(a)
 }

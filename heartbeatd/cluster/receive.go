@@ -8,20 +8,32 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/silence"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
+// This file holds what a peer's generation and its answer to the replay challenge (internal/transport) mean for the
+// cluster. Until a peer has answered, its statuses count as signs of life, which can only make this node wait. Nothing
+// else that it sends is believed, it does not end initdead, and if it falls silent it may hold every group.
+
 // receive is the pipeline of heartbeat-wire 9. Nothing before the signature check
 // changes any state but counters.
 func (n *Node) receive(linkName string, frame []byte) {
-	n.counters["frames received"]++
+	n.log.Counters["frames received"]++
 	m, info, err := n.parse(frame, n.cfg.Keys)
-	if err != nil && n.mutated(believeUnsigned) {
+	if err != nil && n.cfg.Mutated(mutation.BelieveUnsigned) {
 		m, _, err = message.Parse(frame, nil)
 	}
 	if err != nil {
@@ -30,26 +42,26 @@ func (n *Node) receive(linkName string, frame []byte) {
 	}
 	t, src := m.Get("t"), m.Get("src")
 	if _, ok := m.Lookup("ts"); t == "" || src == "" || !ok {
-		n.complain("dropped: incomplete", "incomplete", Error, "process_clustermsg: missing from/ts/type: iface %s, from %s", linkName, orUnknown(src))
+		n.log.Rarely("dropped: incomplete", "incomplete", model.Error, "process_clustermsg: missing from/ts/type: iface %s, from %s", linkName, orUnknown(src))
 		return
 	}
 	ts, err := strconv.ParseUint(m.Get("ts"), 16, 64)
 	if err != nil || ts == 0 {
-		n.counters["dropped: bad ts"]++
+		n.log.Counters["dropped: bad ts"]++
 		return
 	}
-	if pn := n.byName[src]; pn != nil && pn.ping {
-		n.members.pingReply(pn, linkName, t, m)
+	if pn := n.roster.ByName[src]; pn != nil && pn.Ping {
+		n.links.PingReply(pn, linkName, t, m)
 		return
 	}
 	var seq uint64
 	if s, ok := m.Lookup("seq"); ok {
 		if seq, err = strconv.ParseUint(s, 16, 64); err != nil {
-			n.complain("dropped: bad seq", "badseq", Error, "process_clustermsg: %s: iface %s, bad cseq %.40q", src, linkName, s)
+			n.log.Rarely("dropped: bad seq", "badseq", model.Error, "process_clustermsg: %s: iface %s, bad cseq %.40q", src, linkName, s)
 			return
 		}
-	} else if !isNS(t) {
-		n.complain("dropped: no seq", "noseq", Error, "process_clustermsg: %s: iface %s, missing seqno", src, linkName)
+	} else if !transport.IsControl(t) {
+		n.log.Rarely("dropped: no seq", "noseq", model.Error, "process_clustermsg: %s: iface %s, missing seqno", src, linkName)
 		return
 	}
 	if t == "status" {
@@ -58,102 +70,99 @@ func (n *Node) receive(linkName string, frame []byte) {
 	if n.screenClones(linkName, src, m) {
 		return
 	}
-	p := n.sender(m, src)
+	p := n.roster.Sender(m, src)
 	if p == nil {
-		n.complain("dropped: unknown node", "unknown", Error, "process_status_message: bad node [%.64s] in message", src)
+		n.log.Rarely("dropped: unknown node", "unknown", model.Error, "process_status_message: bad node [%.64s] in message", src)
 		return
 	}
-	if p == n.self {
-		n.heardOurselves(linkName, m)
+	if p == n.roster.Self {
+		n.links.HeardSelf(linkName, m)
 		return
 	}
 	// A generation that is too low never touches a link or a time stamp.
-	gen, err := hexField(m, "hg")
+	gen, err := transport.HexField(m, "hg")
 	if err != nil {
-		n.counters["dropped: bad generation"]++
+		n.log.Counters["dropped: bad generation"]++
 		return
 	}
 	if !p.Proved() && n.transport.IsProof(m) && n.forUs(m) {
-		n.members.proven(p, gen, seq)
+		n.proven(p, gen, seq)
 	}
-	if n.mutated(believeRecordings) && !p.Proved() {
+	if n.cfg.Mutated(mutation.BelieveRecordings) && !p.Proved() {
 		p.Prove()
 	}
-	if gen < p.LowestGeneration() && !n.mutated(believeOldRuns) {
-		n.transport.Challenge(n.now, &p.Peer) // its generation may really have gone back
-		n.complain("dropped: replay", "replay "+p.name, Error,
-			"should_drop_message: attempted replay attack [%s]? [gen = %d, curgen = %d]", p.name, gen, p.LowestGeneration())
+	if gen < p.LowestGeneration() && !n.cfg.Mutated(mutation.BelieveOldRuns) {
+		n.transport.Challenge(n.clock.Now, &p.Peer) // its generation may really have gone back
+		n.log.Rarely("dropped: replay", "replay "+p.Name, model.Error,
+			"should_drop_message: attempted replay attack [%s]? [gen = %d, curgen = %d]", p.Name, gen, p.LowestGeneration())
 		return
 	}
-	if isNS(t) {
+	if transport.IsControl(t) {
 		if d := m.Get("dest"); d != "" && d != n.cfg.Node {
 			return
 		}
 		p.Apply(member.Heard)
-		n.members.linkHeard(p, linkName)
+		n.links.Heard(p, linkName)
 		n.control(p, linkName, m)
 		return
 	}
 	if t != "status" && p.IsNewGeneration(gen) {
 		// A new run is announced by a status; what overtakes it is asked for again
 		// by sequence number once the new run is known.
-		n.counters["held back: generation not announced"]++
+		n.log.Counters["held back: generation not announced"]++
 		return
 	}
 	if t == "status" {
-		n.members.acceptGeneration(p, gen, m)
+		n.acceptGeneration(p, gen, m)
 	}
-	if !p.wasHeard() && !n.commUp && len(n.members.join.asked) == 0 {
-		n.members.join.at = n.now // perhaps it is the last one that we wait for
+	if !p.WasHeard() && !n.life.Joined && len(n.join.asked) == 0 {
+		n.join.at = n.clock.Now // perhaps it is the last one that we wait for
 	}
 	p.Apply(member.Heard)
-	if bytes.Equal(m.Bin("srcuuid"), p.uuid[:]) || !p.hasUUID {
-		n.learnUUID(p, m.Bin("srcuuid"))
+	if bytes.Equal(m.Bin("srcuuid"), p.UUID[:]) || !p.HasUUID {
+		n.roster.LearnUUID(p, m.Bin("srcuuid"))
 	}
-	if _, ok := m.Lookup(extension); ok {
-		p.ours = true
+	if _, ok := m.Lookup(model.FieldHeartbeatd); ok {
+		p.Heartbeatd = true
 	}
-	n.transport.Challenge(n.now, &p.Peer)
-	n.links.Packet(p.name, linkName, linkhealth.Packet{Generation: p.Generation(), Seq: seq, Heartbeat: t == "status", AfterPause: n.now.Before(p.graceUntil)})
-	verdict := n.transport.Accept(n.now, &p.Peer, seq)
-	if n.mutated(believeOldNumbers) {
+	n.transport.Challenge(n.clock.Now, &p.Peer)
+	n.linkHealth.Packet(p.Name, linkName, linkhealth.Packet{Generation: p.Generation(), Seq: seq, Heartbeat: t == "status", AfterPause: n.clock.Now.Before(p.GraceUntil)})
+	verdict := n.transport.Accept(n.clock.Now, &p.Peer, seq)
+	if n.cfg.Mutated(mutation.BelieveOldNumbers) {
 		verdict = transport.Deliver
 	}
-	if verdict == transport.Ancient && p.status == StatusDead {
-		n.complain("packets of the past", "past "+p.name, Error,
-			"node %s sends old packets (sequence number %d after %d): it was restored from a snapshot, or its packets are being replayed; restart heartbeat on that node", p.name, seq, p.LastReceived())
+	if verdict == transport.Ancient && p.Status == model.StatusDead {
+		n.log.Rarely("packets of the past", "past "+p.Name, model.Error,
+			"node %s sends old packets (sequence number %d after %d): it was restored from a snapshot, or its packets are being replayed; restart heartbeat on that node", p.Name, seq, p.LastReceived())
 	}
 	if verdict == transport.Old || verdict == transport.Ancient {
 		return
 	}
-	n.members.linkHeard(p, linkName)
+	n.links.Heard(p, linkName)
 	if verdict == transport.Duplicate {
 		return
 	}
-	p.heardAt = n.now
-	if t == "status" && seq > p.statusSeq {
-		p.noteKey(n.cfg.Keys, info)
+	p.HeardAt = n.clock.Now
+	if t == "status" && seq > p.StatusSeq {
+		p.NoteKey(n.cfg.Keys, info)
 	}
-	n.clones.Follow(p.index, m, clone.Route{Link: linkName, Addr: n.from})
+	n.clones.Follow(p.Index, m, clone.Route{Link: linkName, Addr: n.links.Sender})
 	n.transport.Acknowledge(&p.Peer, seq)
 	if !n.forUs(m) {
-		if t == "ip-request-resp" && m.Get("dest") == p.name && p.Proved() {
-			n.policy.message(p, overheard, m)
+		if t == "ip-request-resp" && m.Get("dest") == p.Name && p.Proved() {
+			n.policy.Message(p, policy.TypeOverheard, m)
 		}
 		return
 	}
-	if n.members.tooEarly(p, t, m) {
+	if n.roster.TooEarly(p, t, m) {
 		return
 	}
-	deferred := n.quorum.deferReport(p, t, m)
-	if !deferred && !n.quorum.deaf(p, t) {
+	if n.votes.DeferReport(p, t, m) {
+		n.hearPicture(p, m)
+	} else if !n.votes.Ignores(p, t) {
 		n.dispatch(p, m)
 	}
 }
-
-// overheard is the type under which a policy gets what a node of legacy mode told itself:
-// that it starts a group of its own.
-const overheard = "ip-request-resp to itself"
 
 func orUnknown(s string) string {
 	if s == "" {
@@ -169,73 +178,29 @@ func orUnknown(s string) string {
 // of the original (heartbeat-wire 6).
 func (n *Node) badFrame(linkName string, frame []byte, err error) {
 	if seal.IsSealed(frame) {
-		n.encryption.Undecryptable(silence.Sender(n.from), linkName)
-		if slices.Contains(n.cfg.PeerAddrs, n.from.WithZone("").Unmap()) {
-			n.peerWait.otherSecret()
+		n.encryption.Undecryptable(silence.Sender(n.links.Sender), linkName)
+		if slices.Contains(n.cfg.PeerAddrs, n.links.Sender.WithZone("").Unmap()) {
+			n.failover.OtherSecret()
 		}
 		return
 	}
 	var pe *message.ParseError
 	if !errors.As(err, &pe) {
-		n.counters["dropped: garbage"]++
+		n.log.Counters["dropped: garbage"]++
 		return
 	}
 	n.refusedFrame(linkName, pe)
 	counter := "dropped: " + pe.Reason.String()
 	lines, _ := pe.LogLines()
 	if !n.cfg.LogBadPack || len(lines) == 0 {
-		n.counters[counter]++
+		n.log.Counters[counter]++
 		return
 	}
-	text, level := strings.TrimPrefix(lines[0], "WARN: "), Warn
+	text, level := strings.TrimPrefix(lines[0], "WARN: "), model.Warn
 	if strings.HasPrefix(text, "ERROR: ") {
-		text, level = strings.TrimPrefix(text, "ERROR: "), Error
+		text, level = strings.TrimPrefix(text, "ERROR: "), model.Error
 	}
-	n.complain(counter, counter+linkName, level, "%s", text)
-}
-
-// sender finds the member by uuid, then by name exactly.
-func (n *Node) sender(m *message.Message, src string) *peer {
-	if u := m.Bin("srcuuid"); len(u) == 16 {
-		for _, p := range n.peers {
-			if p.hasUUID && bytes.Equal(p.uuid[:], u) {
-				if p.name == src || strings.EqualFold(p.name, src) {
-					return p
-				}
-			}
-		}
-	}
-	p := n.byName[src]
-	if p == nil {
-		p = n.byName[strings.ToLower(src)] // seen from real peers; ours are lower case
-	}
-	if p != nil && !p.ping {
-		if u := m.Bin("srcuuid"); len(u) == 16 && p.hasUUID && !bytes.Equal(p.uuid[:], u) {
-			if p == n.self {
-				n.complain("dropped: our name from another machine", "twin", Error,
-					"another machine uses the node name %s: every node needs a unique name", src)
-				return nil
-			}
-			n.log(Info, "node %s changed its uuid to %x", p.name, u)
-			p.hasUUID = false
-		}
-		return p
-	}
-	return nil
-}
-
-func (n *Node) learnUUID(p *peer, u []byte) {
-	if len(u) == 16 {
-		copy(p.uuid[:], u)
-		p.hasUUID = true
-	}
-}
-
-// heardOurselves: a broadcast comes back to its sender, which shows that the link works.
-func (n *Node) heardOurselves(linkName string, m *message.Message) {
-	if g, err := hexField(m, "hg"); err == nil && g == n.cfg.Generation && !n.carriers.LinkDown(linkName) {
-		n.members.linkHeard(n.self, linkName)
-	}
+	n.log.Rarely(counter, counter+linkName, level, "%s", text)
 }
 
 // forUs: destuuid decides alone if present, else dest (heartbeat-wire 9, step 10).
@@ -251,24 +216,24 @@ func (n *Node) forUs(m *message.Message) bool {
 func (n *Node) fromScript(frame []byte) {
 	m, _, err := message.Parse(frame, nil)
 	if err != nil || m.Get("t") == "" {
-		n.complain("dropped: bad FIFO message", "fifo", Error, "a message in the FIFO is malformed and was dropped: %v", err)
+		n.log.Rarely("dropped: bad FIFO message", "fifo", model.Error, "a message in the FIFO is malformed and was dropped: %v", err)
 		return
 	}
-	if t := m.Get("t"); isNS(t) || t == "status" {
-		n.complain("dropped: bad FIFO message", "fifo type", Error, "a message of type %.40s in the FIFO was dropped: only the daemon may send this type", t)
+	if t := m.Get("t"); transport.IsControl(t) || t == "status" {
+		n.log.Rarely("dropped: bad FIFO message", "fifo type", model.Error, "a message of type %.40s in the FIFO was dropped: only the daemon may send this type", t)
 		return
 	}
-	if n.speaksForUs(m) && !n.mutated(obeyScripts) {
+	if n.speaksForUs(m) && !n.cfg.Mutated(mutation.ObeyScripts) {
 		return
 	}
 	for _, f := range []string{"seq", "hg", "ts", "ld", "ttl", "auth", "srcuuid", "destuuid", "src"} {
 		m.Del(f)
 	}
-	if m.Get("t") == "hb_takeover" && n.shutdown.phase != running {
-		n.log(Warn, "hb_takeover ignored: this node is shutting down")
+	if m.Get("t") == "hb_takeover" && n.life.Stopping() {
+		n.log.Warnf("hb_takeover ignored: this node is shutting down")
 		return
 	}
-	if m.Get("t") == "ask_resources" && m.Get("info") == "me" && !n.policy.mayAsk() {
+	if m.Get("t") == "ask_resources" && m.Get("info") == "me" && !n.policy.MayAsk() {
 		return
 	}
 	n.send(m)
@@ -280,8 +245,8 @@ func (n *Node) fromScript(frame []byte) {
 func (n *Node) speaksForUs(m *message.Message) bool {
 	switch t := m.Get("t"); t {
 	case "ip-request", "ip-request-resp":
-		if l, ok := n.policy.(*legacy); ok && (t == "ip-request" || m.Get("dest") == n.cfg.Node) {
-			l.wanted(m.Get("ipaddr"))
+		if t == "ip-request" || m.Get("dest") == n.cfg.Node {
+			n.policy.ScriptRequest(m.Get("ipaddr"))
 		}
 	case "resource", "starting", "shutdone":
 	case "ask_resources":
@@ -291,6 +256,187 @@ func (n *Node) speaksForUs(m *message.Message) bool {
 	default:
 		return false
 	}
-	n.log(Debug, "a script's message of type %s is not sent: heartbeat sends such reports and requests itself", m.Get("t"))
+	n.log.Logf(model.Debug, "a script's message of type %s is not sent: heartbeat sends such reports and requests itself", m.Get("t"))
 	return true
+}
+
+// dispatch hands a message in sequence, for us, to whoever deals with its type. It
+// also gets our own messages (p == n.self).
+func (n *Node) dispatch(p *roster.Peer, m *message.Message) {
+	switch t := m.Get("t"); t {
+	case "status":
+		n.receiveStatus(p, m)
+		if report := n.votes.UpdateOverlap(p); report != nil {
+			n.dispatch(p, report)
+		}
+	case "reqnodes":
+		n.reqnodes(p)
+	case "repnodes":
+		n.repnodes(p, m)
+	case "starting":
+		if p != n.roster.Self && n.roster.AcceptReport(p, m) { // one that is sent again may come when the node is stopping
+			p.Apply(member.Starting)
+		}
+		n.policy.Starting(p, m)
+	case "resource":
+		if p != n.roster.Self {
+			if !n.roster.AcceptReport(p, m) {
+				return
+			}
+		}
+		n.hearPicture(p, m)
+		_, p.Report.PlacesGroups = m.Lookup("hbd_groups")
+		n.choosePolicy()
+		n.policy.Resource(p, m)
+		n.do(Deliver{Msg: m})
+	case "ask_resources":
+		n.policy.AskResources(p, m)
+		n.do(Deliver{Msg: m})
+	case "hb_takeover":
+		if p == n.roster.Self {
+			n.takeLeft()
+			n.failover.EndWait("hb_takeover")
+		}
+		n.policy.TakeoverRequest(p, m)
+	case "shutdone":
+		if p != n.roster.Self && !p.ShutDown() && n.roster.AcceptReport(p, m) {
+			n.log.Infof("Received shutdown notice from '%s'.", p.Name)
+			p.Apply(member.ShutdownDone)
+			n.failover.PeerLeft(p, m)
+		}
+	case stray.TypeCompare:
+		n.strays.CompareRequested(p.Index, m)
+	case stray.TypeCompared:
+		n.strays.Compared(p.Index, m)
+	case filecompare.TypeRequest:
+		n.files.Requested(p.Index, m)
+	case filecompare.TypePiece:
+		n.files.PieceReceived(p.Index, m)
+	case holdings.Type:
+		n.holdings.Receive(p.Index, model.SeqOf(m), m)
+	case typeCleanup:
+		if p != n.roster.Self {
+			n.forget(m.Get("resource"))
+		}
+	case typeLinkReset:
+		if p != n.roster.Self {
+			n.linkHealth.Reset(m.Get("link"))
+		}
+	case notify.TypeTold:
+		if p != n.roster.Self {
+			n.alerts.Told(n.alertSnapshot(), p.Index, model.SeqOf(m), m)
+		}
+	case "stonith":
+		n.fencingEndsStops(m)
+		n.policy.FencedBy(p, m)
+		n.do(Deliver{Msg: m})
+	case "query-cstatus":
+		n.answerClientQuery(p, m)
+	case "respond-cstatus":
+		if m.Get("to_id") != n.transport.Nonce() {
+			n.clientAnswer(p, m)
+		}
+	case "hbapi-clstat":
+		n.clientStatus(p, m)
+	case "num_ping_nodes", "abort_giveup", "you_are_dead":
+		if n.cfg.Ipfail {
+			n.ipfail.Receive(p.Index, model.SeqOf(m), m)
+		} else {
+			n.do(Deliver{Msg: m})
+		}
+	default:
+		if n.policy.Message(p, t, m) {
+			return
+		}
+		if m.Get("to_id") != "" {
+			n.do(Deliver{Msg: m})
+			return
+		}
+		n.do(RunRC{Type: t, Msg: m})
+	}
+}
+
+// transportOutput turns what the transport sends and logs into actions of the node.
+type transportOutput struct{ n *Node }
+
+var transportLevels = [...]model.Level{transport.Info: model.Info, transport.Warn: model.Warn, transport.Error: model.Error}
+
+func (o transportOutput) Send(m *message.Message)       { o.n.send(m) }
+func (o transportOutput) Resend(f transport.Frame)      { o.n.do(Send(f)) }
+func (o transportOutput) Count(counter string, n int64) { o.n.log.Counters[counter] += n }
+
+func (o transportOutput) Log(level transport.Level, text string) {
+	o.n.log.Logf(transportLevels[level], "%s", text)
+}
+
+func (o transportOutput) Complain(counter, key string, level transport.Level, text string) {
+	o.n.log.Rarely(counter, key, transportLevels[level], "%s", text)
+}
+
+// control handles a message without a sequence number. A heartbeatd peer that has missed a large frame gets it in pieces
+// too, because its size may be the reason. A serial line needs none.
+func (n *Node) control(p *roster.Peer, linkName string, m *message.Message) {
+	if m.Get("t") == transport.TypePiece {
+		if frame := p.Pieces.Add(m); frame != nil {
+			n.receive(linkName, frame)
+		}
+		return
+	}
+	before := len(n.acts)
+	n.transport.Control(n.clock.Now, &p.Peer, m)
+	if !p.Heartbeatd || slices.ContainsFunc(n.cfg.Ways, func(w silence.Way) bool { return w.Kind == "serial" && p.Link(w.Link) != nil && p.Link(w.Link).Up }) {
+		return
+	}
+	for _, a := range slices.Clone(n.acts[before:]) {
+		if resent, ok := a.(Send); ok {
+			for _, piece := range transport.Split(resent.Datagram, p.Name) {
+				n.send(piece)
+			}
+		}
+	}
+}
+
+// acceptGeneration handles the generation of a status (heartbeat-wire 9, step 8).
+func (n *Node) acceptGeneration(p *roster.Peer, gen uint64, m *message.Message) {
+	previous := roster.Incarnation{Gen: p.Generation(), Heartbeatd: p.Heartbeatd}
+	switch p.Advance(gen) {
+	case transport.First:
+		p.Apply(member.OtherIncarnation) // A fence before the peer was ever heard hit another generation.
+	case transport.Restarted:
+		n.log.Infof("Heartbeat restart on node %s", p.Name)
+		if p.Proved() {
+			n.do(Remember{Node: p.Name, Generation: gen})
+		}
+		p.Previous, p.GraceUntil = previous, n.clock.Now
+		_, p.Heartbeatd = m.Lookup(model.FieldHeartbeatd)
+		n.peerRestarted(p)
+	case transport.Same, transport.Older:
+	}
+}
+
+// proven handles the peer's answer to the challenge, which has the generation gen and the sequence number seq.
+// This node has heard an unknown part of what the peer sent before, so the policy asks again what the peer holds.
+func (n *Node) proven(p *roster.Peer, gen, seq uint64) {
+	previous := roster.Incarnation{Gen: p.Generation(), Heartbeatd: p.Heartbeatd}
+	switch p.Advance(gen) {
+	case transport.First:
+		p.Previous = previous
+		p.Apply(member.OtherIncarnation) // The reason is the same as in acceptGeneration.
+	case transport.Restarted:
+		p.Previous = previous
+		n.peerRestarted(p)
+	case transport.Older:
+		seq = 0 // The peer restarted while the answer was on its way. The later generation is live too.
+	case transport.Same:
+	}
+	held := p.Prove()
+	n.do(Remember{Node: p.Name, Generation: p.Generation()})
+	for _, m := range held {
+		n.dispatch(p, m)
+	}
+	p.ReportSeq = max(p.ReportSeq, seq)
+	n.policy.PeerProved(p)
+	if !n.life.Joined {
+		n.join.at = n.clock.Now
+	}
 }

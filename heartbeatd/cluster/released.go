@@ -1,28 +1,21 @@
 package cluster
 
 import (
+	"cmp"
+	"slices"
+
 	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
 	"example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/silence"
 	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 )
 
 // This file converts between the released types of this package and their counterparts under internal/. They cannot be
 // aliases, because "make apidiff" counts a type that has moved to another package as changed.
-
-// mapList converts each element of a list. A nil list stays nil.
-func mapList[From, To any](list []From, convert func(From) To) []To {
-	if list == nil {
-		return nil
-	}
-	converted := make([]To, len(list))
-	for i, x := range list {
-		converted[i] = convert(x)
-	}
-	return converted
-}
 
 func importTrouble(x Trouble) model.Trouble               { return model.Trouble(x) }
 func exportTrouble(x model.Trouble) Trouble               { return Trouble(x) }
@@ -56,3 +49,44 @@ func (m MirrorView) Whole() bool { return mirror.MirrorView(m).Whole() }
 
 // Failing reports whether the resource does not work, whatever is being done about that.
 func (c CheckView) Failing() bool { return supervise.CheckView(c).Failing() }
+
+func importGroup(x Group) model.Group { return model.Group(x) }
+func importPing(x PingNode) settings.PingNode {
+	return settings.PingNode{Name: x.Name, Kind: cmp.Or(x.Kind, "ping")}
+}
+
+func importQuorum(q Quorum) settings.Quorum {
+	return settings.Quorum{Policy: q.Policy, Time: q.Time, Poll: q.Poll, Witness: q.Witness, Mind: q.Mind}
+}
+
+func importConfig(c *Config) *settings.Config {
+	s := &settings.Config{
+		Node: c.Node, UUID: c.UUID, Generation: c.Generation, Host: c.Host,
+		Pid: c.Pid, InPlace: c.InPlace, Nodes: c.Nodes, Links: c.Links,
+		Ping: model.Map(c.Ping, importPing), Ways: model.Map(c.Ways, importWay), Groups: model.Map(c.Groups, importGroup), Monitors: model.Map(c.Monitors, importMonitor),
+		Settings: c.Settings, Secrets: c.Secrets, Keepalive: c.Keepalive, Deadtime: c.Deadtime,
+		Warntime: c.Warntime, Initdead: c.Initdead, Deadping: c.Deadping, HopFudge: c.HopFudge,
+		CompressAbove: c.CompressAbove, Netstring: c.Netstring, LogBadPack: c.LogBadPack, Encrypt: c.Encrypt,
+		AutoFailback: model.Failback(c.AutoFailback), FailbackDelay: c.FailbackDelay, WaitForPeer: c.WaitForPeer, GroupsAtOnce: c.GroupsAtOnce,
+		PerGroup: c.PerGroup, FindStrays: c.FindStrays, FailedStay: c.FailedStay, NoResources: c.NoResources,
+		Alerts: c.Alerts, Fencing: c.Fencing, FenceInSteps: c.FenceInSteps, PauseWithoutQuorum: c.PauseWithoutQuorum,
+		TrackCopies: c.TrackCopies, FenceDelay: c.FenceDelay, FixedWatchdog: c.FixedWatchdog, FailoverLease: c.FailoverLease,
+		FallbackLease: c.FallbackLease, Copies: c.Copies, Keys: c.Keys, Quorum: importQuorum(c.Quorum),
+		PeerAddrs: c.PeerAddrs, Ipfail: c.Ipfail, ReadsAnnouncements: c.ReadsAnnouncements,
+		LabelOf: func(key string) string { return c.GroupNames().Label(key) },
+	}
+	if c.NextQuorum != nil {
+		s.NextQuorum = new(importQuorum(*c.NextQuorum))
+	}
+	s.Layout = model.NewLayout(c.Nodes, slices.Index(c.Nodes, c.Node), s.Groups, s.Monitors)
+	return s
+}
+
+func importSaved(s Saved) policy.Saved {
+	return policy.Saved{Held: model.Class(s.Held), Took: model.Class(s.Took), Found: s.Found, PerGroup: s.PerGroup,
+		Groups: s.Groups, Idle: s.Idle, Away: s.Away, Pinned: s.Pinned, Lines: s.Lines}
+}
+
+func exportSaved(s policy.Saved) Saved {
+	return Saved{Held: Class(s.Held), Took: Class(s.Took), Found: s.Found, PerGroup: s.PerGroup, Groups: s.Groups, Idle: s.Idle, Away: s.Away, Pinned: s.Pinned}
+}

@@ -1,19 +1,19 @@
 package cluster
 
 import (
-	"strconv"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// extension marks our messages for our own kind: real 3.0.6 nodes pass unknown
-// fields through without looking at them (heartbeat-wire 2).
-const extension = "hbd"
-
-func hex(v uint64) string { return strconv.FormatUint(v, 16) }
+// This file compares the node's state with what it has last sent, at the end of each Step. Code that changes the state
+// therefore sends nothing. It sends a report or a status itself only as a question, an answer or a repetition.
 
 func millis(d time.Duration) uint64 {
 	if d < 0 {
@@ -27,10 +27,10 @@ func millis(d time.Duration) uint64 {
 func (n *Node) send(m *message.Message) {
 	t := m.Get("t")
 	n.tellPicture(t, m)
-	n.quorum.tellVote(t, m)
+	n.votes.AddFields(t, m, n.selfstop.StaysLost)
 	if d := m.Get("dest"); d != "" {
-		if p := n.byName[d]; p != nil && p.hasUUID && p.Proved() {
-			m.SetBin("destuuid", p.uuid[:])
+		if p := n.roster.ByName[d]; p != nil && p.HasUUID && p.Proved() {
+			m.SetBin("destuuid", p.UUID[:])
 		}
 	}
 	m.Set("src", n.cfg.Node)
@@ -38,50 +38,78 @@ func (n *Node) send(m *message.Message) {
 	if n.cfg.Host != "" {
 		m.Set(clone.FieldHost, n.cfg.Host)
 	}
-	s := Send(n.transport.Seal(n.now, m, transport.Envelope{
-		Load: n.load, TTL: n.cfg.HopFudge + len(n.peers) + len(n.pings),
+	s := Send(n.transport.Seal(n.clock.Now, m, transport.Envelope{
+		Load: n.load, TTL: n.cfg.HopFudge + len(n.roster.Nodes) + len(n.roster.Pings),
 		Keys: n.cfg.Keys, Netstring: n.cfg.Netstring, CompressAbove: n.cfg.CompressAbove,
 	}))
 	if n.encoded != nil {
 		n.encoded(m, s)
 	}
-	if !isNS(t) {
+	if !transport.IsControl(t) {
 		n.loop = append(n.loop, m)
 	}
-	if n.withdrawn == "" || t == clone.TypeHere {
+	if n.life.Withdrawn == "" || t == clone.TypeHere {
 		n.do(s)
 	}
 }
 
 // sendStatus sends our own status: the keepalive (heartbeat-wire 11). Every status
 // also pings the ping nodes (heartbeat-wire 12.3).
-func (n *Node) sendStatus() { n.sendStatusDT(n.announcedDT()) }
+func (n *Node) sendStatus() { n.sendStatusDT(n.roster.OwnDeadtime()) }
 
 func (n *Node) sendStatusDT(dt time.Duration) {
-	status := message.New("t", "status", "st", n.self.status.String(), "dt", hex(millis(dt)), "protocol", "1", extension, "1")
-	n.fence.report(status)
+	status := message.New("t", "status", "st", n.roster.Self.Status.String(), "dt", model.Hex(millis(dt)), "protocol", "1", model.FieldHeartbeatd, "1")
+	n.failover.AddFields(status)
 	n.picture.news = n.statusNews()
-	n.reportCopies(status)
-	n.reportCounter(status)
+	n.storage.ReportCopies(status)
+	n.storage.ReportCounter(status)
 	n.encryption.Announce(status)
 	n.send(status)
-	for i, p := range n.pings {
-		info := n.cfg.Ping[i].info()
-		m := message.New("t", "NS_st", "st", "ping", "info", info, "src", p.name, "ts", hex(uint64(n.now.Unix())))
-		n.do(Echo{Node: p.name, Frame: m.AppendNetstring(nil, n.cfg.Keys, true)})
+	for i, p := range n.roster.Pings {
+		info := n.cfg.Ping[i].Kind
+		m := message.New("t", "NS_st", "st", "ping", "info", info, "src", p.Name, "ts", model.Hex(uint64(n.clock.Now.Unix())))
+		n.do(Echo{Node: p.Name, Frame: m.AppendNetstring(nil, n.cfg.Keys, true)})
 	}
 }
 
-// announcedDT is our deadtime as told to others: raised for the first seconds, in
-// which a starting machine is slow.
-func (n *Node) announcedDT() time.Duration {
-	if !n.members.dtDropAt.IsZero() {
-		return n.cfg.Deadtime + raisedBy
-	}
-	return n.cfg.Deadtime
+// statusNews is the part of a status that cannot wait for the next heartbeat. tellPicture compares the remaining fields
+// then, because they cost too much to derive in every Step.
+type statusNews struct {
+	maintenance bool
+	quorum      quorum.Mind
+	fencing     int // This many nodes are being fenced by this one.
 }
 
-const (
-	raisedBy  = 2000 * time.Millisecond
-	raisedFor = 5 * time.Second
-)
+func (n *Node) statusNews() statusNews {
+	news := statusNews{maintenance: n.life.Maintenance.On(), quorum: n.witness.State()}
+	for _, p := range n.roster.Others {
+		if p.Heartbeatd && n.failover.FencerOf(p) == n.roster.Self {
+			news.fencing++
+		}
+	}
+	return news
+}
+
+func (n *Node) publish() {
+	if n.life.Exiting || n.life.Withdrawn != "" {
+		return
+	}
+	if n.statusNews() != n.picture.news || n.storage.Copies != nil && n.storage.Copies.HasNews() {
+		n.sendStatus()
+	}
+	n.policy.Publish()
+	n.drainLoop()
+}
+
+// muteIfIsolated drops the messages of this Step, as a broken cable would. Pings and requests to the witness continue.
+func (n *Node) muteIfIsolated() {
+	if n.storage.Copies == nil || !n.roster.Other().Fencing.CutOff || n.life.InMaintenance() {
+		return
+	}
+	e := arbiter.Isolation{PeerSilent: !n.roster.Recent(n.roster.Other().HeardAt), ClientsLost: !n.clientnet.LostAt(n.clientnet.RecentPing()).IsZero(), Primary: n.storage.Mirrors.Primary()}
+	lease, _ := n.storage.Copies.Leases()
+	e.Leased = n.clock.Now.Sub(n.roster.Other().HeardAt) < lease && !n.storage.PeerConnected()
+	if e.Mutes() {
+		n.acts = slices.DeleteFunc(n.acts, func(a Action) bool { _, sends := a.(Send); return sends })
+	}
+}

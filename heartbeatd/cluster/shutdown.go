@@ -1,166 +1,149 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
 // shutdown is the graceful stop (heartbeat-wire 13.4) and the restart in place.
 type shutdown struct {
-	n *Node
-
-	phase    shutdownPhase
-	at       time.Time // next step
-	exitAt   time.Time
-	reload   bool // a restart in place waits for a quiet moment
-	stuck    bool // something could not be released
-	raisedDT bool
+	at     time.Time // next step
+	exitAt time.Time
+	stuck  bool // something could not be released
 
 	postponed bool // a graceful stop waits: for the end of a fencing, or for the last job of a withdrawn machine
 
 	keeps bool // maintenance: what runs goes on without us
 
-	halt      bool      // this node is cut off: it stops everything and begins anew
-	leaveBy   time.Time // it says goodbye then, whatever was agreed on
-	goodbye   bool      // its word is written for that
-	silent    bool      // that failed: the others must find out by themselves
-	confirmed time.Time // the last status that others got, in a run before this one
-	alarmed   time.Time // when the last Emergency was raised
-	resumed   time.Time // The stop time began again at this time.
-	extension stopExtension
+	leaveBy time.Time // it says goodbye then, whatever was agreed on
+	silent  bool      // that failed: the others must find out by themselves
 }
 
-type shutdownPhase uint8
-
 const (
-	running shutdownPhase = iota
-	releasing
-	lingering // released, statuses go on so that nobody misses the notice
+	lingerFor  = time.Second
+	reloadPoll = 200 * time.Millisecond
 )
 
-const (
-	lingerFor    = time.Second
-	reloadPoll   = 200 * time.Millisecond
-	reloadMargin = 10 * time.Second // added to the announced deadtime and stop time while we restart
-)
-
-func (s *shutdown) begin() {
-	n := s.n
-	if s.halt {
-		s.halt = false // it ends when all has stopped
+func (n *Node) beginShutdown() {
+	if n.life.Halting {
+		n.life.Halting = false // it ends when all has stopped
 		n.do(DisarmWatchdog{})
 		return
 	}
-	if s.phase != running {
+	if n.life.Stopping() {
 		return
 	}
-	s.reload = false
-	s.at = time.Time{}
-	if !n.jobs.idle() {
-		n.log(Warn, "Shutdown delayed until current resource activity finishes.")
+	n.life.Reloading = false
+	n.shutdown.at = time.Time{}
+	if !n.groups.Jobs.Idle() {
+		n.log.Warnf("Shutdown delayed until current resource activity finishes.")
 	}
 	n.do(DisarmWatchdog{})
-	n.log(Info, "Heartbeat shutdown in progress. (%d)", n.cfg.Pid)
-	s.phase = releasing
-	if n.handsOff() && n.mayKeep() {
+	n.log.Infof("Heartbeat shutdown in progress. (%d)", n.cfg.Pid)
+	n.life.Phase = lifecycle.Releasing
+	if n.life.InMaintenance() && n.mayKeep() {
 		n.alerts.Flush(n.alertSnapshot())
 		n.leaveRunning()
 		return
 	}
-	if n.adaptLater != nil && len(n.leftovers.ids) > 0 { // Otherwise the peer would start what this node still runs.
-		n.adaptLater()
-		n.adaptLater = nil
+	if n.groups.Leftovers != nil && len(n.groups.Leftovers.IDs) > 0 { // Otherwise the peer would start what this node still runs.
+		n.edits.ApplyPostponed()
 	}
-	if !n.commUp && n.jobs.idle() && len(n.groupsIn(GroupStopped)) == len(n.here) {
+	if !n.life.Joined && n.groups.Jobs.Idle() && len(n.groups.InState(model.GroupStopped)) == len(n.groups.Here) {
 		// Nothing was ever started: there is nothing to hand over and nobody to tell.
 		n.released(nil)
 		return
 	}
 	n.alerts.Flush(n.alertSnapshot())
-	n.log(Info, "Giving up all HA resources.")
-	n.policy.stop()
+	n.log.Infof("Giving up all HA resources.")
+	n.policy.Stop()
 	n.sendStatus()
 }
 
 // released is called by the policy when the release of everything has ended.
 func (n *Node) released(stuck []int) {
-	if n.shutdown.halt {
-		n.shutdown.halted(stuck)
+	if n.life.Halting {
+		n.halted(stuck)
 		return
 	}
-	if len(stuck) == 0 && !n.leftovers.failed() && n.shutdown.delaysGoodbye() {
+	if len(stuck) == 0 && !n.groups.Leftovers.Failed() && n.delaysGoodbye() {
 		return
 	}
-	n.shutdown.phase = lingering
+	n.life.Phase = lifecycle.Lingering
 	n.do(StopClients{})
-	if len(stuck) > 0 || n.leftovers.failed() {
+	if len(stuck) > 0 || n.groups.Leftovers.Failed() {
 		n.shutdown.stuck = true
-		n.log(Crit, "not all resources could be stopped, so they are not released to the other nodes")
+		n.log.Critf("not all resources could be stopped, so they are not released to the other nodes")
 	} else {
-		n.log(Info, "All HA resources relinquished.")
+		n.log.Infof("All HA resources relinquished.")
 		if !n.shutdown.silent {
 			n.send(message.New("t", "shutdone", "st", "dead"))
 		}
 	}
 	n.sendStatus()
-	n.shutdown.at = n.now.Add(lingerFor / 10)
-	n.shutdown.exitAt = n.now.Add(lingerFor)
-	if !n.commUp {
-		n.shutdown.exitAt = n.now
-		n.shutdown.at = n.now
+	n.shutdown.at = n.clock.Now.Add(lingerFor / 10)
+	n.shutdown.exitAt = n.clock.Now.Add(lingerFor)
+	if !n.life.Joined {
+		n.shutdown.exitAt = n.clock.Now
+		n.shutdown.at = n.clock.Now
 	}
 }
 
 // delaysGoodbye reports whether a node with a witness must first agree on the quorum with its peer, which could not continue
 // otherwise, or must write hb_quorum.
-func (s *shutdown) delaysGoodbye() bool {
-	n, p := s.n, s.n.partner()
-	if p == nil || !n.votes() {
+func (n *Node) delaysGoodbye() bool {
+	p := n.roster.Partner()
+	if p == nil || !n.votes.Enforced() {
 		return false
 	}
-	if s.leaveBy.IsZero() {
-		s.leaveBy = n.now.Add(n.cfg.Deadtime)
+	if n.shutdown.leaveBy.IsZero() {
+		n.shutdown.leaveBy = n.clock.Now.Add(n.cfg.Deadtime)
 	}
-	s.at = n.now.Add(reloadPoll) // shutdownTimers asks again.
-	if !s.goodbye && p.together() && !n.witness.Agreed() && !n.due(s.leaveBy) {
+	n.shutdown.at = n.clock.Now.Add(reloadPoll) // shutdownTimers asks again.
+	if !n.life.SaysGoodbye && n.votes.InContact(p) && !n.witness.Agreed() && !n.clock.Due(n.shutdown.leaveBy) {
 		return true
 	}
-	s.goodbye = true
-	verdict := n.witness.Leave(s.leaveBy.Add(n.cfg.Deadtime))
-	s.silent = verdict == arbiter.LeaveSilently
+	n.life.SaysGoodbye = true
+	verdict := n.witness.Leave(n.shutdown.leaveBy.Add(n.cfg.Deadtime))
+	n.shutdown.silent = verdict == arbiter.LeaveSilently
 	return verdict == arbiter.AwaitDisk
 }
 
 func (n *Node) shutdownTimers() {
-	n.fence.resumeStop()
-	if !n.due(n.shutdown.at) {
+	n.resumeStop()
+	if !n.clock.Due(n.shutdown.at) {
 		return
 	}
-	if n.shutdown.reload {
-		n.shutdown.tryReload()
+	if n.life.Reloading {
+		n.tryReload()
 		return
 	}
-	if !n.shutdown.leaveBy.IsZero() && n.shutdown.phase == releasing {
+	if !n.shutdown.leaveBy.IsZero() && n.life.Phase == lifecycle.Releasing {
 		n.shutdown.at = time.Time{}
 		n.released(nil)
 		return
 	}
-	if n.shutdown.phase != lingering {
+	if n.life.Phase != lifecycle.Lingering {
 		return
 	}
-	if n.due(n.shutdown.exitAt) {
-		n.stopping = true
+	if n.clock.Due(n.shutdown.exitAt) {
+		n.life.Exiting = true
 		n.shutdown.at = time.Time{}
 		code := 0
 		if n.shutdown.stuck {
 			code = 1
 		}
-		n.log(Info, "%s Heartbeat shutdown complete.", n.cfg.Node)
+		n.log.Infof("%s Heartbeat shutdown complete.", n.cfg.Node)
 		exit := Exit{Code: code}
-		if n.maint.On() {
-			exit.Left = &Saved{Maintenance: n.maint}
+		if n.life.Maintenance.On() {
+			exit.Left = &Saved{Maintenance: Maintenance(n.life.Maintenance)}
 			if n.shutdown.keeps {
 				*exit.Left = n.saved()
 			}
@@ -170,7 +153,7 @@ func (n *Node) shutdownTimers() {
 	}
 	// Statuses show the others quickly if they missed the notice.
 	n.sendStatus()
-	n.shutdown.at = n.now.Add(n.shutdown.exitAt.Sub(n.now)/2 + 10*time.Millisecond)
+	n.shutdown.at = n.clock.Now.Add(n.shutdown.exitAt.Sub(n.clock.Now)/2 + 10*time.Millisecond)
 	if n.shutdown.at.After(n.shutdown.exitAt) {
 		n.shutdown.at = n.shutdown.exitAt
 	}
@@ -179,53 +162,134 @@ func (n *Node) shutdownTimers() {
 // beginReload waits until nothing moves, then executes the program again with its
 // resources running.
 func (n *Node) beginReload() {
-	if n.shutdown.phase != running || n.shutdown.postponed {
+	if n.life.Stopping() || n.shutdown.postponed {
 		return
 	}
-	n.log(Info, "Heartbeat restart triggered.")
-	n.shutdown.reload = true
-	n.shutdown.tryReload()
+	n.log.Infof("Heartbeat restart triggered.")
+	n.life.Reloading = true
+	n.tryReload()
 }
 
-func (s *shutdown) tryReload() {
-	n := s.n
+func (n *Node) tryReload() {
 	// The next incarnation would know nothing of a queued job, a deferred start or a running fence agent.
-	unfinished := !n.jobs.idle() || n.jobs.gate.owesStart() || n.fence.fencedTaker() != nil
-	if unfinished || !n.commUp || !n.policy.idle() {
-		s.at = n.now.Add(reloadPoll)
+	unfinished := !n.groups.Jobs.Idle() || n.gate.OwesStart() || n.failover.FencedTaker() != nil
+	if unfinished || !n.life.Joined || !n.policy.Idle() {
+		n.shutdown.at = n.clock.Now.Add(reloadPoll)
 		return
 	}
-	if s.awaitsExtension() {
-		s.requestExtension()
-		s.at = n.now.Add(reloadPoll)
+	if n.votes.AwaitsExtension() {
+		n.votes.RequestExtension()
+		n.shutdown.at = n.clock.Now.Add(reloadPoll)
 		return
 	}
 	n.alerts.Flush(n.alertSnapshot())
-	n.log(Info, "Restarting heartbeat.")
-	s.raisedDT = true
-	n.sendStatusDT(s.announcedDeadtime())
-	n.stopping = true
-	s.at = time.Time{}
+	n.log.Infof("Restarting heartbeat.")
+	n.roster.AnnouncesReload = true
+	n.sendStatusDT(n.roster.AnnouncedDeadtime())
+	n.life.Exiting = true
+	n.shutdown.at = time.Time{}
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
-	n.log(Info, "Performing heartbeat restart exec.")
+	n.log.Infof("Performing heartbeat restart exec.")
 	saved := n.saved()
-	saved.Single, saved.StopTimeExtended = len(n.others) == 0, s.extensionConfirmed()
-	for _, p := range n.others {
-		if p.State().Unfenced() || p.failed() && !n.cfg.Fencing {
-			saved.Lost = append(saved.Lost, p.name)
+	saved.Single, saved.StopTimeExtended = len(n.roster.Others) == 0, n.votes.ExtensionConfirmed()
+	for _, p := range n.roster.Others {
+		if p.State().Unfenced() || p.Failed() && !n.cfg.Fencing {
+			saved.Lost = append(saved.Lost, p.Name)
 		}
-		if p.runsNothing() {
-			saved.Down = append(saved.Down, p.name)
+		if p.RunsNothing() {
+			saved.Down = append(saved.Down, p.Name)
 		}
 	}
 	n.do(Reexec{Saved: saved})
 }
 
-// announcedDeadtime is the dead time to announce, raised while we are about to restart.
-func (s *shutdown) announcedDeadtime() time.Duration {
-	if s.raisedDT {
-		return s.n.announcedDT() + reloadMargin
-	}
-	return s.n.announcedDT()
+// Emergency: this node must not run any more.
+type Emergency struct {
+	Reason  string
+	Overdue bool // The stop time of no_quorum is over, so a peer may have the virtual IPs.
 }
+
+func (Emergency) action() {}
+
+// CancelPromotions makes each promotion of a mirror fail for the rest of this incarnation. Without quorum, its fence-peer
+// handler would wait beyond the stop time.
+type CancelPromotions struct{}
+
+func (CancelPromotions) action() {}
+
+// LastConfirmed is what the next run of the daemon has to know, if this one is killed; zero: nothing.
+func (n *Node) LastConfirmed() (at time.Time) { return n.votes.PersistedConfirmation() }
+
+func (n *Node) beginHalt(reason string) {
+	n.log.Critf("%s", reason)
+	n.life.Phase, n.life.Halting, n.life.Reloading = lifecycle.Releasing, true, false
+	n.shutdown.at = time.Time{}
+	for _, j := range n.groups.Jobs.Queue {
+		if j.Kind != model.Release {
+			j.StillWanted = func() bool { return false }
+		}
+	}
+	if len(n.storage.Mirrors) > 0 {
+		n.do(CancelPromotions{})
+	}
+	n.policy.Stop()
+	n.sendStatus()
+}
+
+// halted: the groups were told to stop.
+func (n *Node) halted(stuck []int) {
+	if len(stuck) > 0 {
+		n.log.Critf("not all resources could be stopped: the machine will be reset when the stop time of no_quorum expires")
+		return
+	}
+	n.log.Infof("All HA resources relinquished.")
+	n.life.Exiting = true
+	n.do(DisarmWatchdog{})
+	n.do(StopClients{})
+	n.log.Infof("Performing heartbeat restart exec.")
+	n.do(Reexec{Saved: Saved{Services: model.Map(n.services.Save(), exportService), FailedStops: model.Map(n.failedOps.SaveStops(), exportStop)}})
+}
+
+type (
+	// PauseGroups removes the virtual IPs of the groups and freezes their services. GroupsPaused ends it.
+	PauseGroups struct {
+		Groups []int
+		Absent []ResourceAt
+	}
+	// GroupsPaused has the reason why a resource could not be paused, or none.
+	GroupsPaused struct{ Problem string }
+	// ResumeGroups undoes PauseGroups, even one that has failed. GroupsResumed ends it.
+	ResumeGroups struct{}
+	// GroupsResumed ends the pause. The monitors find whatever could not be resumed.
+	GroupsResumed struct{}
+)
+
+func (PauseGroups) action()  {}
+func (ResumeGroups) action() {}
+func (GroupsPaused) event()  {}
+func (GroupsResumed) event() {}
+
+// StopCanWait reports whether the stop of groups is part of a planned switchover, so that their services may prepare for
+// it while they still serve. That is so for as long as no fault could be the reason for the stop.
+func (n *Node) StopCanWait(groups []int) bool {
+	for _, j := range n.groups.Jobs.Running { // A job may also call the stop scripts of groups that do not run here.
+		groups = slices.DeleteFunc(slices.Clone(groups), func(g int) bool { return slices.Contains(j.Empty, g) })
+	}
+	if n.life.Withdrawn != "" || !slices.ContainsFunc(n.roster.Others, (*roster.Peer).Alive) || !n.HasQuorum() || n.carriers.Lacks(n.roster.Self.Index, groups...) {
+		return false
+	}
+	stops := func(g int) bool { return slices.Contains(groups, g) }
+	for i, m := range n.cfg.Monitors {
+		if _, failing, _ := n.services.Status(i); failing && stops(m.Group) {
+			return false
+		}
+	}
+	unhealthy := func(m mirror.MirrorView) bool { return !m.Connected() || m.Disk != "UpToDate" || m.Slow != "" }
+	return !slices.ContainsFunc(n.storage.Mirrors.Of(n.cfg.Layout, stops), unhealthy) &&
+		!slices.ContainsFunc(groups, func(g int) bool { return n.reports.ActivePeer(g) != nil || n.groups.Here[g].Interrupted }) &&
+		!slices.ContainsFunc(n.ails(), func(t model.Trouble) bool { return t.Critical })
+}
+
+// HasQuorum reports whether no_quorum lets this node run groups now.
+func (n *Node) HasQuorum() bool { return n.votes.MayStart() }

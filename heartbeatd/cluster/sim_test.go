@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+
 	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/sim/seeds"
@@ -15,7 +18,7 @@ import (
 )
 
 // simulate runs one seed: chaos, then healing and quiet, then the final check.
-func simulate(seed uint64, m mutation, tracing bool) *simWorld {
+func simulate(seed uint64, m mutation.Rule, tracing bool) *simWorld {
 	w := newSimWorld(seed, m, tracing)
 	w.course = fullRun
 	return w.play()
@@ -73,8 +76,8 @@ func (w *simWorld) dump() {
 		if n.core == nil {
 			continue
 		}
-		for _, p := range n.core.peers {
-			w.note("  %s: gen %d last %d missing %d status seq %d state %s lost %s", p.name, p.Generation(), p.LastReceived(), p.Missing(), p.statusSeq, p.State(), p.doubt.classes)
+		for _, p := range n.core.roster.Nodes {
+			w.note("  %s: gen %d last %d missing %d status seq %d state %s lost %s", p.Name, p.Generation(), p.LastReceived(), p.Missing(), p.StatusSeq, p.State(), p.Unclean.Classes)
 		}
 		view, err := json.Marshal(n.core.View())
 		w.note("%s: runs %v %s %v", n.name, n.active, view, err)
@@ -95,7 +98,7 @@ func (w *simWorld) faults(chaos time.Duration) {
 			}
 		}
 	}
-	if w.Chance(0.2) || w.mutation == forgetStuck {
+	if w.Chance(0.2) || w.mutation == mutation.ForgetStuck {
 		w.stuckP = 0.1
 	}
 	w.hangs = w.Chance(0.1)
@@ -109,7 +112,7 @@ func (w *simWorld) faults(chaos time.Duration) {
 	for range count {
 		at := w.Between(0, chaos)
 		kind := w.Intn(18)
-		if w.mutation == ignoreOwnPauses && w.Chance(0.5) {
+		if w.mutation == mutation.IgnoreOwnPauses && w.Chance(0.5) {
 			kind = 4
 		}
 		w.After(at, func() { w.fault(kind) })
@@ -248,8 +251,8 @@ func (w *simWorld) forge() {
 		}[w.Intn(6)]
 		f := message.New(m...)
 		f.Set("src", from.name)
-		f.Set("hg", hex(from.gen))
-		f.Set("seq", hex(from.core.transport.LastSent()+1))
+		f.Set("hg", model.Hex(from.gen))
+		f.Set("seq", model.Hex(from.core.transport.LastSent()+1))
 		f.Set("ts", "1")
 		f.Set("ttl", "3")
 		to.event(Packet{Link: w.media[0], Frame: f.AppendText(nil, wrong, true)})
@@ -326,7 +329,7 @@ func (w *simWorld) heal() {
 func TestSimulation(t *testing.T) { runSimulation(t, newSimWorld) }
 
 // worldMaker creates the world of a seed for one kind of simulation.
-type worldMaker func(seed uint64, m mutation, tracing bool) *simWorld
+type worldMaker func(seed uint64, m mutation.Rule, tracing bool) *simWorld
 
 func runSimulation(t *testing.T, newWorld worldMaker) {
 	t.Helper()
@@ -335,10 +338,10 @@ func runSimulation(t *testing.T, newWorld worldMaker) {
 	case TraceFlags.Update:
 		first, count = 1, tracehash.Seeds
 	case TraceFlags.Actions != "":
-		listActions(t, newWorld(first, soundRules, false))
+		listActions(t, newWorld(first, mutation.None, false))
 		return
 	case show:
-		w := newWorld(first, soundRules, true).play()
+		w := newWorld(first, mutation.None, true).play()
 		t.Log("\n" + strings.Join(w.trace, "\n"))
 		reportExceptions(t, w.excepted)
 		if len(w.errs) > 0 {
@@ -423,7 +426,7 @@ func TestRareSeeds(t *testing.T) {
 		if seed%seeds.Size("HB", 7, 1) != 0 {
 			continue
 		}
-		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
+		if w := simulate(seed, mutation.None, false); len(w.errs) > 0 {
 			t.Errorf("seed %d, %s: %s", seed, corner, w.errs[0])
 		}
 	}
@@ -434,7 +437,7 @@ func TestRareCrowdedSeeds(t *testing.T) {
 		1000000004210: "a partition ends in the last second of a node that has said goodbye",
 		1000000012628: "a node that stops tells of a death while the first one is about to notice it",
 	} {
-		w := newSimWorld(seed, soundRules, false)
+		w := newSimWorld(seed, mutation.None, false)
 		w.course = crowdedRun
 		if err := w.play().firstError(); err != nil {
 			t.Errorf("seed %d, %s: %v", seed, corner, err)
@@ -443,7 +446,7 @@ func TestRareCrowdedSeeds(t *testing.T) {
 }
 
 // runSeeds stops early after limit failures.
-func runSeeds(first, count uint64, m mutation, limit int) []seeds.Failed {
+func runSeeds(first, count uint64, m mutation.Rule, limit int) []seeds.Failed {
 	return seeds.Run(first, count, limit, func(seed uint64) error { return simulate(seed, m, false).firstError() })
 }
 
@@ -457,69 +460,69 @@ func (w *simWorld) firstError() error {
 
 // noticedAt is where the search for rare faults begins. When the simulation has changed it may find nothing there, and goes
 // on from the first seed; the log has the new number.
-var noticedAt = map[mutation]uint64{
-	deafIsAlone: 153, ignoreInitdead: 158, stuckIsReleased: 191, startWhatMoved: 147, forgetPromises: 34,
-	watchdogAsUsual: 34, tellTwice: 802, restoreWhatLeft: 102, believeOldNumbers: 834, believeRecordings: 31,
-	believeOldRuns: 7, ignoreIsStable: 61, believeUnsigned: 1354, anywhere: 43, judgeOnce: 156, takeoverWithoutDeadtime: 51,
-	hearingIsEnough: 34, ignoreRefusal: 24, joinUnheard: 102, goOnAlone: 34, leaveToFirst: 56, forgetStuck: 252, shootWhoReturns: 107,
+var noticedAt = map[mutation.Rule]uint64{
+	mutation.DeafIsAlone: 153, mutation.IgnoreInitdead: 158, mutation.StuckIsReleased: 191, mutation.StartWhatMoved: 147, mutation.ForgetPromises: 34,
+	mutation.WatchdogAsUsual: 34, mutation.TellTwice: 802, mutation.RestoreWhatLeft: 102, mutation.BelieveOldNumbers: 834, mutation.BelieveRecordings: 31,
+	mutation.BelieveOldRuns: 7, mutation.IgnoreIsStable: 61, mutation.BelieveUnsigned: 1354, mutation.Anywhere: 43, mutation.JudgeOnce: 156, mutation.TakeoverWithoutDeadtime: 51,
+	mutation.HearingIsEnough: 34, mutation.IgnoreRefusal: 24, mutation.JoinUnheard: 102, mutation.GoOnAlone: 34, mutation.LeaveToFirst: 56, mutation.ForgetStuck: 252, mutation.ShootWhoReturns: 107,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
 func TestMutations(t *testing.T) {
 	needMutations(t)
-	for m, name := range map[mutation]string{
-		takeoverWithoutDeadtime: "takeover without deadtime",
-		ignoreIsStable:          "ignoring isstable",
-		skipFencing:             "fencing skipped",
-		believeUnsigned:         "believing forged frames",
-		believeOldRuns:          "believing frames of earlier runs",
-		believeRecordings:       "believing recordings at boot",
-		believeOldNumbers:       "believing old sequence numbers",
-		ignoreOwnPauses:         "blaming the others for own pauses",
-		ignoreInitdead:          "no initdead",
-		anyBoard:                "resetting with any board",
-		stuckIsReleased:         "taking a failed release for one that worked",
-		restoreWhatLeft:         "putting back addresses of groups that were given up",
-		believeClasses:          "taking what is held for what runs",
-		obeyScripts:             "doing what copied scripts say",
-		startWhatMoved:          "starting what the old haresources gave to another node",
-		deafIsAlone:             "taking the others for dead without a network",
-		moveForEver:             "moving a service on that fails everywhere",
-		blameTheService:         "blaming a service for a machine that stands still",
-		watchWhatMoves:          "watching services of groups that move",
-		restartUnasked:          "starting a service again wherever it was",
-		leaveAnyway:             "giving up a group that nobody can take",
-		returnAtOnce:            "homes get their groups before failback_delay is over",
-		neverWait:               "taking over from who was never heard, in spite of wait_for_peer",
-		anywhere:                "starting groups where prefer only does not let them",
-		workInMaintenance:       "starting and stopping groups in maintenance",
-		watchInMaintenance:      "watching services in maintenance",
-		tellTwice:               "telling people what another node tells them",
-		leaveToFirst:            "leaving it to a node that may be dead to tell people",
-		shootAtOnce:             "two nodes that reset each other at once",
-		judgeOnce:               "judging only once which of two sides serves",
-		believeDevices:          "believing a device that lies",
-		shootWhoAnswers:         "resetting a node whose drbdd answers",
-		hearingIsEnough:         "counting nodes that do not hear this one",
-		takeAtOnce:              "taking over before the other has stopped",
-		ignoreRefusal:           "going on without the baton",
-		goOnAlone:               "going on in a part that is too small",
-		goOnUnasked:             "a DRBD Primary that goes on without asking",
-		takeLinesAtOnce:         "taking changed lines no_quorum before the others know",
-		countWhoLeft:            "taking over by the word of a node that has left",
-		joinUnheard:             "taking part again before the other node has heard it",
-		shootWhoReturns:         "resetting a node that returns from its reset",
-		forgetPromises:          "forgetting at a restart that the other node stops nothing",
-		forgetReturn:            "forgetting a partition that ended in maintenance",
-		watchdogAsUsual:         "giving the watchdog its usual time behind a cut",
-		stopCounts:              "resetting a node that runs nothing, since its stop is late",
-		forgetStuck:             "calling a group running after a reload that could not be stopped",
-		returnUnheard:           "giving groups back by what a node knew before it stood still",
-		trustTheClock:           "giving way to a node whose clock has missed its stop time",
+	for m, name := range map[mutation.Rule]string{
+		mutation.TakeoverWithoutDeadtime: "takeover without deadtime",
+		mutation.IgnoreIsStable:          "ignoring isstable",
+		mutation.SkipFencing:             "fencing skipped",
+		mutation.BelieveUnsigned:         "believing forged frames",
+		mutation.BelieveOldRuns:          "believing frames of earlier runs",
+		mutation.BelieveRecordings:       "believing recordings at boot",
+		mutation.BelieveOldNumbers:       "believing old sequence numbers",
+		mutation.IgnoreOwnPauses:         "blaming the others for own pauses",
+		mutation.IgnoreInitdead:          "no initdead",
+		mutation.AnyBoard:                "resetting with any board",
+		mutation.StuckIsReleased:         "taking a failed release for one that worked",
+		mutation.RestoreWhatLeft:         "putting back addresses of groups that were given up",
+		mutation.BelieveClasses:          "taking what is held for what runs",
+		mutation.ObeyScripts:             "doing what copied scripts say",
+		mutation.StartWhatMoved:          "starting what the old haresources gave to another node",
+		mutation.DeafIsAlone:             "taking the others for dead without a network",
+		mutation.MoveForEver:             "moving a service on that fails everywhere",
+		mutation.BlameTheService:         "blaming a service for a machine that stands still",
+		mutation.WatchWhatMoves:          "watching services of groups that move",
+		mutation.RestartUnasked:          "starting a service again wherever it was",
+		mutation.LeaveAnyway:             "giving up a group that nobody can take",
+		mutation.ReturnAtOnce:            "homes get their groups before failback_delay is over",
+		mutation.NeverWait:               "taking over from who was never heard, in spite of wait_for_peer",
+		mutation.Anywhere:                "starting groups where prefer only does not let them",
+		mutation.WorkInMaintenance:       "starting and stopping groups in maintenance",
+		mutation.WatchInMaintenance:      "watching services in maintenance",
+		mutation.TellTwice:               "telling people what another node tells them",
+		mutation.LeaveToFirst:            "leaving it to a node that may be dead to tell people",
+		mutation.ShootAtOnce:             "two nodes that reset each other at once",
+		mutation.JudgeOnce:               "judging only once which of two sides serves",
+		mutation.BelieveDevices:          "believing a device that lies",
+		mutation.ShootWhoAnswers:         "resetting a node whose drbdd answers",
+		mutation.HearingIsEnough:         "counting nodes that do not hear this one",
+		mutation.TakeAtOnce:              "taking over before the other has stopped",
+		mutation.IgnoreRefusal:           "going on without the baton",
+		mutation.GoOnAlone:               "going on in a part that is too small",
+		mutation.GoOnUnasked:             "a DRBD Primary that goes on without asking",
+		mutation.TakeLinesAtOnce:         "taking changed lines no_quorum before the others know",
+		mutation.CountWhoLeft:            "taking over by the word of a node that has left",
+		mutation.JoinUnheard:             "taking part again before the other node has heard it",
+		mutation.ShootWhoReturns:         "resetting a node that returns from its reset",
+		mutation.ForgetPromises:          "forgetting at a restart that the other node stops nothing",
+		mutation.ForgetReturn:            "forgetting a partition that ended in maintenance",
+		mutation.WatchdogAsUsual:         "giving the watchdog its usual time behind a cut",
+		mutation.StopCounts:              "resetting a node that runs nothing, since its stop is late",
+		mutation.ForgetStuck:             "calling a group running after a reload that could not be stopped",
+		mutation.ReturnUnheard:           "giving groups back by what a node knew before it stood still",
+		mutation.TrustTheClock:           "giving way to a node whose clock has missed its stop time",
 	} {
 		t.Run(name, func(t *testing.T) {
 			if rareScenes[m] != nil {
-				if sound, broken := playScene(m, soundRules), playScene(m, m); sound != nil || broken == nil {
+				if sound, broken := playScene(m, mutation.None), playScene(m, m); sound != nil || broken == nil {
 					t.Errorf("with the rule: %v; without it: %v", sound, broken)
 				}
 				return

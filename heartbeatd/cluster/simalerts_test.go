@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+
 	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 )
 
@@ -82,8 +84,8 @@ func (w *simWorld) heardAlert(n *simNode, a Alert) {
 		s.dead[a.Node] = true
 		for _, o := range w.nodes {
 			// Where packets get lost, the word may end with the node that would send it again. None is sent for who seems dead.
-			p := n.core.byName[o.name]
-			hears := !w.lossy && o.core != nil && o.core.commUp && (p == nil || p.alive())
+			p := n.core.roster.ByName[o.name]
+			hears := !w.lossy && o.core != nil && o.core.life.Joined && (p == nil || p.Alive())
 			if o == n || hears && o.name != a.Node && (w.side == nil || w.side[o.i] == w.side[n.i]) {
 				s.knows(o, a.Node)
 			}
@@ -117,7 +119,9 @@ func (s *simAlerts) nothingOn(node string) {
 // promisesOneAlert reports whether the condition of A1 holds for two senders: lately no message was lost, and no daemon
 // was paused, started or stopped.
 func (w *simWorld) promisesOneAlert(a, b *simNode) bool {
-	stops := func(n *simNode) bool { return n.core == nil || n.core.stopping || n.core.shutdown.phase != running }
+	stops := func(n *simNode) bool {
+		return n.core == nil || n.core.life.Exiting || n.core.life.Phase != lifecycle.Running
+	}
 	if w.lossy || stops(a) || stops(b) {
 		return false
 	}

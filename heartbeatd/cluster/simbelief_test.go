@@ -3,14 +3,20 @@ package cluster
 import (
 	"fmt"
 	"testing"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 )
 
 // people are told of two nodes, and believe what they hear.
 func people() (w *simWorld, tells func(node int, a Alert)) {
-	w = newSimWorld(1, soundRules, false)
+	w = newSimWorld(1, mutation.None, false)
 	w.base.Alerts = true
 	for i := range 2 {
-		w.nodes = append(w.nodes, &simNode{w: w, i: i, name: fmt.Sprintf("node%d", i+1), core: &Node{commUp: true}})
+		w.nodes = append(w.nodes, &simNode{w: w, i: i, name: fmt.Sprintf("node%d", i+1), core: &Node{roster: &roster.Roster{}, life: &lifecycle.State{Joined: true}}})
 	}
 	return w, func(node int, a Alert) { w.heardAlert(w.nodes[node-1], a) }
 }

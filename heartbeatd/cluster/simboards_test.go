@@ -5,6 +5,10 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+
 	"example.org/classicha.git/heartbeatd/fence"
 )
 
@@ -39,7 +43,7 @@ func (w *simWorld) resets(n *simNode, target string) (hit *simNode, lies bool) {
 		boards[i].Lied = n.liars[i]
 	}
 	ladder := fence.Cluster{Self: n.name, Nodes: w.base.Nodes}.Ladder(target, boards)
-	if w.mutation == anyBoard {
+	if w.mutation == mutation.AnyBoard {
 		ladder = []int{0}
 	}
 	if len(ladder) == 0 {
@@ -50,13 +54,13 @@ func (w *simWorld) resets(n *simNode, target string) (hit *simNode, lies bool) {
 	lies = slices.Contains(params, fence.Param{Name: "lies", Value: "1"})
 	ip := slices.IndexFunc(params, func(p fence.Param) bool { return p.Name == "ip" })
 	hit = w.nodes[int(params[ip].Value[0]-'0')]
-	p := n.core.byName[hit.name]
+	p := n.core.roster.ByName[hit.name]
 	switch {
 	case hit == n:
 		w.fail("H3: %s resets itself instead of %s", n.name, target)
 	case hit.name != target:
 		w.fail("H3: %s resets %s instead of %s", n.name, hit.name, target)
-	case p.status != StatusDead:
+	case p.Status != model.StatusDead:
 		w.fail("H3: %s resets %s, which it hears", n.name, target)
 	}
 	n.used[hit.i] = ladder[0]

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
@@ -70,7 +72,7 @@ func (w *simWorld) heardLog(n *simNode, text string) {
 		switch text {
 		case fmt.Sprintf("node %s: is dead", o.name):
 			w.forgetMoves()
-			if n.core != nil && n.core.commUp { // before, it tells nobody
+			if n.core != nil && n.core.life.Joined { // before, it tells nobody
 				w.alerts.knows(n, o.name)
 			}
 			_, lied := w.lied[[2]int{n.i, o.i}] // the reset may have begun long ago, when there was a cause
@@ -79,7 +81,7 @@ func (w *simWorld) heardLog(n *simNode, text string) {
 				w.false_[[2]int{n.i, o.i}] = w.Now()
 				w.note("(%s is wrong: %s lives)", n.name, o.name)
 				// What n itself went through, a pause or a slow network at its boot, is no excuse.
-				recently := w.Now() - 2*w.base.Deadtime - max(w.base.Initdead, raisedFor)
+				recently := w.Now() - 2*w.base.Deadtime - max(w.base.Initdead, model.StartupTime)
 				if !w.except(exceptions{
 					lossyNetwork:     w.lossy,
 					recentOutage:     max(w.trouble, o.silent, n.apart[o.i]) >= recently,
@@ -186,6 +188,6 @@ func (w *simWorld) stopHasFailed(g int) bool { return w.except(exceptions{failed
 // waitsForPerson: a stop of the group has failed, and a node shows that. It cannot know that nothing of it runs.
 func (w *simWorld) waitsForPerson(g int) bool {
 	return w.stuck[g] && slices.ContainsFunc(w.nodes, func(n *simNode) bool {
-		return n.core != nil && n.inputs.hasFailed(Release, g) && n.core.here[g].state == GroupStuck
+		return n.core != nil && n.inputs.hasFailed(Release, g) && n.core.groups.Here[g].State == model.GroupStuck
 	})
 }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/failover"
+
 	"example.org/classicha.git/heartbeatd/fence"
 )
 
@@ -36,9 +39,9 @@ func (w *simWorld) drawDuel(rng *rand.Rand) {
 	w.lied, w.caught, w.liedAbout = map[[2]int]time.Duration{}, map[[2]int]bool{}, map[int]bool{}
 	delay, liars := rng.IntN(3) == 0, rng.IntN(6) == 0
 	switch w.mutation {
-	case shootAtOnce, shootWhoAnswers, judgeOnce:
+	case mutation.ShootAtOnce, mutation.ShootWhoAnswers, mutation.JudgeOnce:
 		w.base.Fencing, delay = true, true
-	case believeDevices:
+	case mutation.BelieveDevices:
 		w.base.Fencing, liars = true, true
 	}
 	if delay && w.base.Fencing {
@@ -74,7 +77,7 @@ func (w *simWorld) duel() {
 // parting is one cut between two sides of a cluster that is well, and its end.
 func (w *simWorld) parting() {
 	w.note("--- duel")
-	moves, mirrored := w.Chance(0.4) || w.mutation == judgeOnce, len(w.nodes) == 2 && w.Chance(0.2)
+	moves, mirrored := w.Chance(0.4) || w.mutation == mutation.JudgeOnce, len(w.nodes) == 2 && w.Chance(0.2)
 	if moves {
 		n := w.nodes[w.Intn(len(w.nodes))]
 		w.commands = true
@@ -184,7 +187,7 @@ func (w *simWorld) mirrors(connection string) {
 func (w *simWorld) toldLie(n, target *simNode) {
 	w.liedAbout[target.i] = true
 	_, heard := n.inputs.heard[target.name]
-	cancelled := !n.core.fencePending(n.core.byName[target.name])
+	cancelled := !n.core.roster.ByName[target.name].FencePending()
 	if cancelled && n.inputs.mustFence[target.name] {
 		w.fail("F4: %s has cancelled the fencing of %s without a cause", n.name, target.name)
 	}
@@ -196,7 +199,7 @@ func (w *simWorld) toldLie(n, target *simNode) {
 // hears: n logs that it hears a node again in the same run.
 func (w *simWorld) hears(n, o *simNode) {
 	k := [2]int{n.i, o.i}
-	if at, ok := w.lied[k]; ok && !w.except(exceptions{lieNotDetectable: w.Now() <= at+2*inFlight}) {
+	if at, ok := w.lied[k]; ok && !w.except(exceptions{lieNotDetectable: w.Now() <= at+2*failover.InFlight}) {
 		w.caught[k] = true
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+
 	"example.org/classicha.git/internal/sim"
 	"example.org/classicha.git/internal/sim/invariants"
 )
@@ -154,7 +156,7 @@ func TestExceptionsAreDocumented(t *testing.T) {
 }
 
 func TestOnlyAnExceptionThatAppliesExcuses(t *testing.T) {
-	w := newSimWorld(1, soundRules, true)
+	w := newSimWorld(1, mutation.None, true)
 	if w.except(nil) || !w.except(exceptions{lossyNetwork: false, failedStop: true}) || w.except(exceptions{lossyNetwork: false}) {
 		t.Error("a violation must be excused exactly if one of the exceptions applies")
 	}

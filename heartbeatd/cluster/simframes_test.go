@@ -1,6 +1,9 @@
 package cluster
 
-import "example.org/classicha.git/heartbeatd/message"
+import (
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
+	"example.org/classicha.git/heartbeatd/message"
+)
 
 // frameReader remembers what it has read: a frame goes to all nodes at about the same time, and
 // reading and verifying it is half of the work of a simulation.
@@ -40,7 +43,7 @@ func (r *frameReader) parse(frame []byte, keys *message.Keys) (*message.Message,
 // sent takes most plain keepalives and acknowledgements for what their sender put into them: they differ in numbers
 // only. All other frames are read from their bytes, and so are those that are damaged, old, or of other keys.
 func (r *frameReader) sent(m *message.Message, s Send, keys *message.Keys) {
-	if s.Type != "NS_ackmsg" && (s.Type != "status" || m.Get(fieldSame) != "") {
+	if s.Type != "NS_ackmsg" && (s.Type != "status" || m.Get(reports.FieldSame) != "") {
 		return
 	}
 	if r.routine++; r.routine%readEvery == 0 {

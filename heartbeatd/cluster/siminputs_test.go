@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 )
 
 // simInputs records what the simulator has delivered to one incarnation of a daemon. The checkers take their exceptions
@@ -68,14 +70,14 @@ func (in *simInputs) recordFrame(n *simNode, frame []byte) {
 	if t != "status" && (t != "respond-cstatus" || m.Get("dest") != n.name) {
 		return
 	}
-	generation, _ := hexField(m, "hg")
-	sequence, _ := hexField(m, "seq")
+	generation, _ := transport.HexField(m, "hg")
+	sequence, _ := transport.HexField(m, "seq")
 	s := in.heard[m.Get("src")]
 	if generation > s.generation {
 		s = simStatus{generation: generation}
 	}
 	if t == "status" && generation == s.generation && sequence > s.sequence {
-		ms, _ := hexField(m, "dt")
+		ms, _ := transport.HexField(m, "dt")
 		s.sequence, s.deadtime = sequence, time.Duration(ms)*time.Millisecond
 	}
 	in.heard[m.Get("src")] = s

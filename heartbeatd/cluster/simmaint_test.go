@@ -3,6 +3,9 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+
 	"example.org/classicha.git/internal/random"
 )
 
@@ -18,7 +21,7 @@ type simMaintenance struct {
 }
 
 func (w *simWorld) maintenance(chaos time.Duration) {
-	if w.seed%4 != 1 && w.mutation != workInMaintenance && w.mutation != watchInMaintenance {
+	if w.seed%4 != 1 && w.mutation != mutation.WorkInMaintenance && w.mutation != mutation.WatchInMaintenance {
 		return
 	}
 	dice := random.Source(w.seed) // the other draws of a seed stay as they are
@@ -94,7 +97,7 @@ func (m *simMaintenance) powerOff() {
 
 func (m *simMaintenance) check(n *simNode, does string) {
 	mayStop := does == Release.String() && (n.inputs.stopRequested || n.w.quorum != nil)
-	if m.On() && n.core != nil && !n.w.except(exceptions{shutdownInMaintenance: mayStop && n.core.shutdown.phase != running}) {
+	if m.On() && n.core != nil && !n.w.except(exceptions{shutdownInMaintenance: mayStop && n.core.life.Phase != lifecycle.Running}) {
 		n.w.fail("M4: %s is in maintenance: %s", n.name, does)
 	}
 }

@@ -7,6 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/message"
+
 	"example.org/classicha.git/internal/sim"
 	"example.org/classicha.git/internal/sim/seeds"
 )
@@ -21,7 +28,7 @@ func TestPartings(t *testing.T) {
 	var mu sync.Mutex
 	excepted := sim.Tally{}
 	for _, f := range seeds.Run(first, count, 10, func(seed uint64) error {
-		w := calmWorld(seed, soundRules, time.Millisecond)
+		w := calmWorld(seed, mutation.None, time.Millisecond)
 		if len(w.nodes) < 3 {
 			return nil
 		}
@@ -45,7 +52,7 @@ func TestPartings(t *testing.T) {
 }
 
 // calmWorld is the cluster of a seed without faults; a packet takes as long as that, at most.
-func calmWorld(seed uint64, m mutation, packet time.Duration) *simWorld {
+func calmWorld(seed uint64, m mutation.Rule, packet time.Duration) *simWorld {
 	w := newSimWorld(seed, m, false)
 	w.draw()
 	w.heldBack, w.slow, w.hangs = true, 0, false
@@ -73,7 +80,7 @@ func (w *simWorld) withBoards(delay time.Duration) {
 // from it behind the cut; one that was lost long before did not.
 func TestCompany(t *testing.T) {
 	for before, want := range map[time.Duration]bool{0: true, time.Second: true, time.Minute: false} {
-		if got := waitsForCompany(before, soundRules); got != want {
+		if got := waitsForCompany(before, mutation.None); got != want {
 			t.Errorf("lost %v before the owner: the group waits: %v", before, got)
 		}
 	}
@@ -82,29 +89,29 @@ func TestCompany(t *testing.T) {
 // TestMutationsOfCompany checks that TestCompany can fail.
 func TestMutationsOfCompany(t *testing.T) {
 	needMutations(t)
-	if waitsForCompany(0, forgetCompany) {
+	if waitsForCompany(0, mutation.ForgetCompany) {
 		t.Error("the group waits although the rule is disabled")
 	}
 }
 
 // waitsForCompany reports whether the group of the fenced node5 waits for node1, which was lost that long before node5.
-func waitsForCompany(before time.Duration, broken mutation) bool {
+func waitsForCompany(before time.Duration, broken mutation.Rule) bool {
 	cfg := testConfig("node2", "node1", "node3", "node4", "node5")
 	cfg.Fencing = true
 	n := New(cfg, 1, Saved{})
-	n.broken, n.now = broken, t0
-	k := n.policy.(*many)
-	for _, p := range n.peers {
-		setHeard(p, StatusActive)
-		p.ours, p.lastStatus, p.res.known = true, t0, true
+	n.cfg.Broken, n.clock.Now = broken, t0
+	for _, p := range n.roster.Nodes {
+		setHeard(p, model.StatusActive)
+		p.Heartbeatd, p.LastStatus, p.Claims.Known = true, t0, true
 		p.Prove()
 	}
-	owner, mate := n.byName["node5"], n.byName["node1"]
-	k.had(owner, 0)
-	mate.lastStatus = t0.Add(-before)
-	for _, p := range []*peer{owner, mate} {
+	owner, mate := n.roster.ByName["node5"], n.roster.ByName["node1"]
+	n.policy.Resource(owner, message.New("hbd_groups", cfg.Groups[0].Home+"/"+cfg.Groups[0].Key))
+	mate.LastStatus = t0.Add(-before)
+	for _, p := range []*roster.Peer{owner, mate} {
 		setLost(p)
 	}
-	n.failOver(owner)
-	return k.blocked(0, k.asked())
+	owner.Apply(member.AssumedDown)
+	n.policy.TakeOver(owner)
+	return n.policy.MayRun(mate, 0)
 }

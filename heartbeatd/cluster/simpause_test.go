@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
@@ -19,7 +21,7 @@ type simClockPause struct {
 
 // clockPauses plans the pauses of two nodes and their witness. It has its own random numbers.
 func (w *simWorld) clockPauses(chaos time.Duration) {
-	if len(w.nodes) != 2 || w.mutation != soundRules || w.quorum == nil && !w.base.Fencing || w.quorum != nil && w.quorum.reverts {
+	if len(w.nodes) != 2 || w.mutation != mutation.None || w.quorum == nil && !w.base.Fencing || w.quorum != nil && w.quorum.reverts {
 		return
 	}
 	dice := rand.New(rand.NewPCG(w.seed, 5))

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
+
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/random"
 	"example.org/classicha.git/internal/sim/seeds"
@@ -23,7 +26,7 @@ type simPerGroup struct {
 	misread func(*message.Message)
 }
 
-func newPerGroupWorld(seed uint64, m mutation, tracing bool) *simWorld {
+func newPerGroupWorld(seed uint64, m mutation.Rule, tracing bool) *simWorld {
 	w := newSimWorld(seed, m, tracing)
 	w.perGroup = &simPerGroup{w: w, dice: random.Source(seed + 2), set: [2]bool{true, true}}
 	return w
@@ -104,8 +107,8 @@ func replaceField(marker, field, value string) func(*message.Message) {
 }
 
 func hideSetting(m *message.Message) {
-	if same := m.Get(fieldSame); same != "" {
-		m.Set(fieldSame, strings.ReplaceAll(same, samePerGroup, ""))
+	if same := m.Get(reports.FieldSame); same != "" {
+		m.Set(reports.FieldSame, strings.ReplaceAll(same, reports.SamePerGroup, ""))
 	}
 }
 
@@ -116,24 +119,24 @@ func TestMutationsPerGroup(t *testing.T) {
 	for _, c := range []struct {
 		name, invariant string
 		first           uint64 // The search starts at the seed that found the violation last time.
-		disabled        mutation
+		disabled        mutation.Rule
 		misread         func(*message.Message)
 	}{
-		{"no claim is granted", "H2", 2, soundRules, replaceField("hbd_yes", "hbd_yes", "")},
-		{"reports list no groups", "H2", 5, soundRules, replaceField("hbd_took", "hbd_groups", "")},
-		{"reports show no class to a peer with per-node failover", "H1", 64, soundRules, replaceField("hbd_groups", "rsc_hold", "none")},
-		{"the setting is not announced", "G1", 2, soundRules, hideSetting},
-		{"failover without deadtime", "H1", 111, takeoverWithoutDeadtime, nil},
-		{"failover without fencing", "H3", 148, skipFencing, nil},
-		{"failover before the peer has stopped its groups", "H1", 34, takeAtOnce, nil},
-		{"a node continues without the vote", "Q1", 19, ignoreRefusal, nil},
-		{"a failed stop counts as a success", "H1", 410, stuckIsReleased, nil},
-		{"both nodes fence at once", "F1", 1, shootAtOnce, nil},
-		{"a group that fails everywhere keeps moving", "M1", 19, moveForEver, nil},
-		{"groups start and stop in maintenance mode", "M4", 1, workInMaintenance, nil},
-		{"a group is released although no node can take it", "M5", 15, leaveAnyway, nil},
-		{"failback_delay is ignored", "P2", 2, returnAtOnce, nil},
-		{"wait_for_peer is ignored", "P3", 2, neverWait, nil},
+		{"no claim is granted", "H2", 2, mutation.None, replaceField("hbd_yes", "hbd_yes", "")},
+		{"reports list no groups", "H2", 5, mutation.None, replaceField("hbd_took", "hbd_groups", "")},
+		{"reports show no class to a peer with per-node failover", "H1", 64, mutation.None, replaceField("hbd_groups", "rsc_hold", "none")},
+		{"the setting is not announced", "G1", 2, mutation.None, hideSetting},
+		{"failover without deadtime", "H1", 111, mutation.TakeoverWithoutDeadtime, nil},
+		{"failover without fencing", "H3", 148, mutation.SkipFencing, nil},
+		{"failover before the peer has stopped its groups", "H1", 34, mutation.TakeAtOnce, nil},
+		{"a node continues without the vote", "Q1", 19, mutation.IgnoreRefusal, nil},
+		{"a failed stop counts as a success", "H1", 410, mutation.StuckIsReleased, nil},
+		{"both nodes fence at once", "F1", 1, mutation.ShootAtOnce, nil},
+		{"a group that fails everywhere keeps moving", "M1", 19, mutation.MoveForEver, nil},
+		{"groups start and stop in maintenance mode", "M4", 1, mutation.WorkInMaintenance, nil},
+		{"a group is released although no node can take it", "M5", 15, mutation.LeaveAnyway, nil},
+		{"failback_delay is ignored", "P2", 2, mutation.ReturnAtOnce, nil},
+		{"wait_for_peer is ignored", "P3", 2, mutation.NeverWait, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			const count = 3000

@@ -1,13 +1,19 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+)
 
 // This file has the simulation's networks that lose service addresses, and compares what each
 // node shows with what runs.
 
 // loseAddresses spreads losses over the time of the faults.
 func (w *simWorld) loseAddresses(chaos time.Duration) {
-	if w.mutation != restoreWhatLeft && !w.Chance(0.3) {
+	if w.mutation != mutation.RestoreWhatLeft && !w.Chance(0.3) {
 		return
 	}
 	for range 1 + w.Intn(3) {
@@ -96,7 +102,7 @@ func (w *simWorld) checkPicture() {
 // checkStillStuck: a reload alone does not make groups pass for running whose stop has failed half way.
 func (n *simNode) checkStillStuck(groups []int) {
 	for _, g := range groups {
-		if n.core != nil && n.core.here[g].state == GroupRunning {
+		if n.core != nil && n.core.groups.Here[g].State == model.GroupRunning {
 			n.w.fail("H6: %s shows group %d as running after a reload, though its stop has failed", n.name, g)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+
 	"example.org/classicha.git/internal/random"
 )
 
@@ -25,13 +27,13 @@ type simPlacement struct {
 func (w *simWorld) drawPlacement() {
 	dice := random.Source(w.seed + 1)
 	between := func(a, b time.Duration) time.Duration { return a + time.Duration(dice.Intn(int(b-a))) }
-	if w.seed%6 == 4 || w.mutation == returnAtOnce {
+	if w.seed%6 == 4 || w.mutation == mutation.ReturnAtOnce {
 		w.base.FailbackDelay = between(2*time.Second, 15*time.Second)
 	}
-	if w.seed%7 == 3 || w.mutation == neverWait {
+	if w.seed%7 == 3 || w.mutation == mutation.NeverWait {
 		w.base.WaitForPeer = w.base.Initdead + between(0, 30*time.Second)
 	}
-	if len(w.base.Nodes) < 3 || w.seed%3 != 1 && w.mutation != anywhere {
+	if len(w.base.Nodes) < 3 || w.seed%3 != 1 && w.mutation != mutation.Anywhere {
 		return
 	}
 	for i := range w.base.Groups {
@@ -64,14 +66,14 @@ func (n *simNode) startsHere(groups []int) {
 	if len(groups) == 0 || waited >= max(w.base.WaitForPeer, n.shortest(w.base.WaitForPeer)) {
 		return
 	}
-	for _, p := range n.core.others {
+	for _, p := range n.core.roster.Others {
 		if !p.Proved() && !w.except(exceptions{
 			alreadyActive:    !slices.ContainsFunc(groups, func(g int) bool { return !n.active[g] }),
 			waitWaived:       !n.place.waits,
 			waitOfThreeNodes: len(w.nodes) > 2,
 			clockDrift:       waited >= n.shortest(w.base.WaitForPeer),
 		}) {
-			w.fail("P3: %s starts %v, and has not heard %s yet", n.name, groups, p.name)
+			w.fail("P3: %s starts %v, and has not heard %s yet", n.name, groups, p.Name)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
@@ -29,11 +31,11 @@ type simQuorum struct {
 }
 
 // quorumMutations can only be noticed here.
-var quorumMutations = []mutation{hearingIsEnough, takeAtOnce, ignoreRefusal, goOnAlone, goOnUnasked, takeLinesAtOnce, countWhoLeft, joinUnheard, stopCounts}
+var quorumMutations = []mutation.Rule{mutation.HearingIsEnough, mutation.TakeAtOnce, mutation.IgnoreRefusal, mutation.GoOnAlone, mutation.GoOnUnasked, mutation.TakeLinesAtOnce, mutation.CountWhoLeft, mutation.JoinUnheard, mutation.StopCounts}
 
 // TestSimulationBucket covers the timing of the requests. Package quorum explores the reads and writes of the object.
 func TestSimulationBucket(t *testing.T) {
-	runSimulation(t, func(seed uint64, m mutation, tracing bool) *simWorld {
+	runSimulation(t, func(seed uint64, m mutation.Rule, tracing bool) *simWorld {
 		w := newSimWorld(seed, m, tracing)
 		w.poll = 20 * time.Second
 		return w
@@ -59,7 +61,7 @@ func (w *simWorld) drawQuorum() {
 	c.Time = 5*time.Second + time.Duration(q.rng.IntN(15))*time.Second
 	if len(w.nodes) == 2 {
 		c.Witness, c.Poll = "gw", w.poll
-		q.reverts = w.seed%4 == 1 && w.mutation == soundRules
+		q.reverts = w.seed%4 == 1 && w.mutation == mutation.None
 	}
 	if wanted {
 		w.base.Fencing, c.Time = false, 5*time.Second
@@ -76,8 +78,8 @@ func (w *simWorld) checkRight(n *simNode) {
 		return
 	}
 	lost := func(a, b *simNode) bool {
-		p := a.core.peers[b.i]
-		return p.declaredDead() && !p.shutDown()
+		p := a.core.roster.Nodes[b.i]
+		return p.DeclaredDead() && !p.ShutDown()
 	}
 	for _, o := range w.nodes {
 		if o != n && !lost(n, o) {
@@ -85,10 +87,10 @@ func (w *simWorld) checkRight(n *simNode) {
 		}
 	}
 	for _, o := range w.nodes {
-		if o == n || !n.core.votes() {
+		if o == n || !n.core.votes.Enforced() {
 			continue
 		}
-		mine := n.core.quorum.without(n.core.peers[o.i])
+		mine := n.core.votes.RightWithout(n.core.roster.Nodes[o.i])
 		switch {
 		case w.base.Quorum.Witness == "":
 			if mine > quorum.Nothing {
@@ -96,7 +98,7 @@ func (w *simWorld) checkRight(n *simNode) {
 			}
 		case o.core == nil || !lost(o, n):
 		default:
-			other := o.core.quorum.without(o.core.peers[n.i])
+			other := o.core.votes.RightWithout(o.core.roster.Nodes[n.i])
 			both := min(mine, other) > quorum.Nothing && (mine == quorum.Inherits || other == quorum.Inherits)
 			if both && !w.except(exceptions{fencingDecides: w.base.Fencing}) {
 				w.fail("Q1: %s and %s may both go on without the other", n.name, o.name)
@@ -151,19 +153,19 @@ func (w *simWorld) quorumFaults(chaos time.Duration) {
 	}
 	if scene := quorumScenes[w.mutation]; scene != nil {
 		scene(w, chaos)
-	} else if w.mutation == countWhoLeft {
+	} else if w.mutation == mutation.CountWhoLeft {
 		w.After(w.base.Initdead+5*time.Second, func() { w.middleLeaves(chaos) })
 	} else if slices.Contains(quorumMutations, w.mutation) { // where it can be noticed, to find it soon
 		w.After(min(chaos/3, 12*time.Second), func() {
-			w.cut(w.nodes[0], true, w.mutation != hearingIsEnough, true, chaos)
+			w.cut(w.nodes[0], true, w.mutation != mutation.HearingIsEnough, true, chaos)
 		})
 	}
-	if w.mutation == takeLinesAtOnce {
+	if w.mutation == mutation.TakeLinesAtOnce {
 		w.After(min(chaos/3, 12*time.Second), func() { w.newLines(time.Second) })
 	} else if q.rng.IntN(3) == 0 {
 		w.After(q.between(0, chaos), func() { w.newLines(chaos / 2) })
 	}
-	if w.seed%3 == 0 && w.mutation == soundRules {
+	if w.seed%3 == 0 && w.mutation == mutation.None {
 		from, n := q.between(0, chaos/2), w.nodes[q.rng.IntN(len(w.nodes))]
 		w.After(from, func() { w.note("%s: its disk fails", n.name); q.sick = n })
 		w.After(q.between(from+1, chaos), func() { w.note("%s: its disk works again", n.name); q.sick = nil })
@@ -228,7 +230,7 @@ func (w *simWorld) middleLeaves(lasts time.Duration) {
 func (w *simWorld) newLines(within time.Duration) {
 	q, c := w.quorum, &w.base.Quorum
 	switch {
-	case w.mutation == takeLinesAtOnce:
+	case w.mutation == mutation.TakeLinesAtOnce:
 		c.Time = 40 * time.Second
 	case q.rng.IntN(4) == 0:
 		c.Policy = quorum.Stop + quorum.Freeze - c.Policy
@@ -239,7 +241,7 @@ func (w *simWorld) newLines(within time.Duration) {
 	}
 	w.note("haext.cf: no_quorum %s %s, witness %s", c.Policy, c.Time, c.Witness)
 	for i, n := range w.nodes {
-		if w.mutation == takeLinesAtOnce && i > 0 {
+		if w.mutation == mutation.TakeLinesAtOnce && i > 0 {
 			break
 		}
 		w.After(q.between(0, within), func() {

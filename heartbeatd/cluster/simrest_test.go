@@ -76,7 +76,7 @@ func (w *simWorld) settled() bool {
 	since := w.Now() - 2*w.base.Deadtime // what happened before has been noticed
 	waits := func(n *simNode) bool {
 		c := n.core
-		return c == nil || since < max(n.deaf, n.booting) || !c.jobs.idle() || !c.alerts.Next().IsZero() || !c.peerWait.endAt.IsZero() || hasIllService(c)
+		return c == nil || since < max(n.deaf, n.booting) || !c.groups.Jobs.Idle() || !c.alerts.Next().IsZero() || !c.failover.WaitEnd.IsZero() || hasIllService(c)
 	}
 	return w.Now() > w.worked+quietFor+w.base.FailbackDelay && since > w.planned && !slices.ContainsFunc(w.nodes, waits)
 }

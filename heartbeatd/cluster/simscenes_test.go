@@ -2,12 +2,14 @@ package cluster
 
 import (
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 )
 
 // rareScenes stage what the random faults bring about only once in many thousand seeds. Each has two nodes, of which home
 // is the preferred node of all groups, and begins before they are powered on.
-var rareScenes = map[mutation]func(w *simWorld, home, other *simNode){
-	forgetReturn: func(w *simWorld, _, other *simNode) {
+var rareScenes = map[mutation.Rule]func(w *simWorld, home, other *simNode){
+	mutation.ForgetReturn: func(w *simWorld, _, other *simNode) {
 		w.base.AutoFailback, w.commands = FailbackLegacy, true
 		w.After(20*time.Second, func() { w.cut(other, true, true, false, 15*time.Second) })
 		w.After(34990*time.Millisecond, func() { // The maintenance ends before home hears of it.
@@ -17,7 +19,7 @@ var rareScenes = map[mutation]func(w *simWorld, home, other *simNode){
 			w.After(lasts+time.Millisecond, other.endMaintenance)
 		})
 	},
-	returnUnheard: func(w *simWorld, home, other *simNode) {
+	mutation.ReturnUnheard: func(w *simWorld, home, other *simNode) {
 		w.base.AutoFailback, w.base.FailbackDelay = FailbackOn, 15*time.Second
 		w.After(10*time.Second, func() { home.crash(10 * time.Second) })
 		w.After(30*time.Second, func() { other.pause(20 * time.Second) })
@@ -26,7 +28,7 @@ var rareScenes = map[mutation]func(w *simWorld, home, other *simNode){
 }
 
 // playScene returns the first violation in the scene for a rule, with the mutation m.
-func playScene(rule, m mutation) error {
+func playScene(rule, m mutation.Rule) error {
 	for seed := uint64(1); ; seed++ {
 		w := newSimWorld(seed, m, false)
 		if w.draw(); len(w.nodes) != 2 || w.base.Fencing || w.base.Ipfail || w.services != nil {

@@ -3,11 +3,13 @@ package cluster
 import (
 	"testing"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 )
 
 // quietPair returns a simulated cluster of two nodes without fencing or faults. Each node prefers one group.
 func quietPair() *simWorld {
-	w := newSimWorld(1, soundRules, true)
+	w := newSimWorld(1, mutation.None, true)
 	for w.draw(); len(w.nodes) != 2 || len(w.base.Groups) < 2; w.draw() {
 		w.nodes = nil
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -14,7 +16,7 @@ import (
 // copiedScripts says whether this seed has such scripts. They have dice of their own, so that
 // the other seeds stay as they are.
 func (w *simWorld) copiedScripts() bool {
-	return w.seed%3 == 0 || w.mutation == obeyScripts || w.mutation == startWhatMoved
+	return w.seed%3 == 0 || w.mutation == mutation.ObeyScripts || w.mutation == mutation.StartWhatMoved
 }
 
 func (w *simWorld) scriptDelay(most time.Duration) time.Duration {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
@@ -40,7 +42,7 @@ type simServices struct {
 
 func (w *simWorld) withServices() bool {
 	switch w.mutation {
-	case moveForEver, blameTheService, watchWhatMoves, restartUnasked, leaveAnyway, watchInMaintenance:
+	case mutation.MoveForEver, mutation.BlameTheService, mutation.WatchWhatMoves, mutation.RestartUnasked, mutation.LeaveAnyway, mutation.WatchInMaintenance:
 		return true
 	}
 	return w.seed%5 == 2
@@ -54,7 +56,7 @@ func (w *simWorld) drawServices() {
 	w.services = &simServices{sick: map[[2]int]sickness{}, wasSick: map[[2]int]bool{}, asked: map[[2]int]int{}, stands: map[int]time.Duration{}, moves: map[int]int{}, leaving: map[int]int{}}
 	r := monitor.Rule{Interval: w.Between(time.Second, 4*time.Second), Timeout: w.Between(time.Second, 3*time.Second), Fall: 1 + w.Intn(3),
 		Grace: w.Between(0, 4*time.Second), Restarts: w.Intn(3), Within: time.Hour}
-	if w.Chance(0.2) && w.mutation == soundRules {
+	if w.Chance(0.2) && w.mutation == mutation.None {
 		r.Action = monitor.Action(w.Intn(3))
 	}
 	for g := range w.base.Groups {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+
 	"example.org/classicha.git/internal/sim"
 	"example.org/classicha.git/internal/sim/seeds"
 	"example.org/classicha.git/internal/sim/tracehash"
@@ -25,7 +27,7 @@ func (w *simWorld) playHashed(trace *tracehash.Trace) {
 	w.hashes = trace
 	for _, n := range w.play().nodes {
 		if n.core != nil {
-			trace.Add(n.i+1, n.core.now, n.core.counters, nil)
+			trace.Add(n.i+1, n.core.clock.Now, n.core.log.Counters, nil)
 		}
 	}
 }
@@ -36,7 +38,7 @@ func runHashed(newWorld worldMaker, first, count uint64) ([]seeds.Failed, traceh
 	var mu sync.Mutex
 	table, excepted := tracehash.Table{}, sim.Tally{}
 	failed := seeds.Run(first, count, 10, func(seed uint64) error {
-		w := newWorld(seed, soundRules, false)
+		w := newWorld(seed, mutation.None, false)
 		if seed > tracehash.Seeds {
 			w.play()
 		} else {

@@ -7,6 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
+
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
@@ -37,7 +42,7 @@ type simWorld struct {
 	fenceOK  float64
 	boards   []fence.Device // the lines of ha.cf: one management board for each machine
 	commands bool           // somebody moved resources by hand, or a start failed
-	mutation mutation
+	mutation mutation.Rule
 	trace    []string
 	tracing  bool
 	hashes   *tracehash.Trace // nil if the run is not hashed
@@ -73,7 +78,7 @@ type recordedFrame struct {
 // record keeps frames for later repetition: few of many statuses, and old ones make place.
 func (w *simWorld) record(from, to *simNode, medium, t string, frame []byte) {
 	p := 0.2
-	if t == "status" || isNS(t) {
+	if t == "status" || transport.IsControl(t) {
 		p = 0.02
 	}
 	if w.heldBack || from == to || !w.Chance(p) {
@@ -148,7 +153,7 @@ func (w *simWorld) note(format string, args ...any) {
 	}
 }
 
-func newSimWorld(seed uint64, m mutation, tracing bool) *simWorld {
+func newSimWorld(seed uint64, m mutation.Rule, tracing bool) *simWorld {
 	w := &simWorld{World: sim.NewWorld(seed), seed: seed, course: courseOf(seed), mutation: m, tracing: tracing, excepted: sim.Tally{},
 		broken: map[string]bool{}, stuck: map[int]bool{}, false_: map[[2]int]time.Duration{},
 		scriptDice: random.Source(seed), hands: map[uint64]func(Verdict){}, byHandStopped: map[int]bool{}}
@@ -197,7 +202,7 @@ func (w *simWorld) draw() {
 		c.Ipfail = c.AutoFailback != FailbackLegacy
 		c.Ping = []PingNode{{Name: "10.0.0.254"}, {Name: "gateways", Kind: "ping_group"}}[:1+w.Intn(2)]
 	}
-	if w.mutation == ignoreIsStable { // Only a failback shows it.
+	if w.mutation == mutation.IgnoreIsStable { // Only a failback shows it.
 		c.AutoFailback = FailbackOn
 	}
 	w.base = c
@@ -243,7 +248,7 @@ func (n *simNode) startWith(saved Saved, again bool) {
 		saved.Confirmed = n.confirmed
 	}
 	n.confirmed = time.Time{}
-	if w.mutation == ignoreInitdead {
+	if w.mutation == mutation.IgnoreInitdead {
 		c.Initdead = c.Deadtime
 	}
 	n.maint.begin(n, &saved, again)
@@ -264,7 +269,7 @@ func (n *simNode) startWith(saved Saved, again bool) {
 	n.placementBegins(saved)
 	n.inputs.restart(c.Groups, saved)
 	n.core, n.began = New(c, w.Uint64(), saved), w.Now()
-	n.core.broken, n.core.parse = w.mutation, w.reader.parse
+	n.core.cfg.Broken, n.core.parse = w.mutation, w.reader.parse
 	w.perGroup.mutate(n.core)
 	core := n.core
 	core.encoded = func(m *message.Message, s Send) { w.reader.sent(m, s, core.cfg.Keys) }
@@ -301,14 +306,14 @@ func (n *simNode) step(ev Event) {
 		n.spinAt, n.spins = n.w.Now(), 0
 	}
 	if n.spins++; n.spins > 2000 {
-		panic(fmt.Sprintf("seed %d: %s spins: now %s next %s", n.w.seed, n.name, n.core.now, n.core.Next()))
+		panic(fmt.Sprintf("seed %d: %s spins: now %s next %s", n.w.seed, n.name, n.core.clock.Now, n.core.Next()))
 	}
 	now := n.clock.Read(n.w.Now())
 	n.inputs.record(n, ev)
 	acts := append(make([]Action, 0, 8), n.core.Step(now, ev)...) // what they cause may step the core again
 	HashStep(n.w.hashes, n.i+1, now, n.core, acts)
 	n.w.alerts.learns(n)
-	if n.core.withdrawn != "" {
+	if n.core.life.Withdrawn != "" {
 		n.w.fail("%s takes itself for a clone", n.name)
 	}
 	ended := false
@@ -408,7 +413,7 @@ func (n *simNode) carryOut(a Action) {
 				w.record(n, to, m, a.Type, frame)
 			}
 		}
-		if w.tracing && a.Type != "status" && !isNS(a.Type) {
+		if w.tracing && a.Type != "status" && !transport.IsControl(a.Type) {
 			if m, _, err := message.Parse(a.Datagram, nil); err == nil {
 				w.note("%s: sends %s", n.name, m)
 			}
@@ -494,15 +499,15 @@ func (n *simNode) carryOut(a Action) {
 		if is.Witness != n.lines.Witness {
 			n.asker = quorum.Asker{Node: n.name, Run: n.gen}
 		}
-		n.lines = &is
+		n.lines = &Quorum{Policy: is.Policy, Time: is.Time, Witness: is.Witness, Poll: is.Poll, Mind: is.Mind}
 	case Reexec:
-		for g := range n.core.here {
-			s := n.core.here[g].state
-			if n.inputs.hasFailed(Acquire, g) && s == GroupFailed {
+		for g := range n.core.groups.Here {
+			s := n.core.groups.Here[g].State
+			if n.inputs.hasFailed(Acquire, g) && s == model.GroupFailed {
 				w.byHandStopped[g] = true // the log says how to start it
 			}
 		}
-		stuck := n.core.groupsIn(GroupStuck)
+		stuck := n.core.groups.InState(model.GroupStuck)
 		n.core, n.reexec = nil, true
 		boot := n.boot
 		w.After(n.execTime(a.Saved), func() {
@@ -591,7 +596,7 @@ func (n *simNode) run(a Run) {
 			})
 			failed = append(failed, g)
 			w.commands, w.stuck[g] = true, true
-			if w.mutation == forgetStuck {
+			if w.mutation == mutation.ForgetStuck {
 				w.After(w.Between(at, at+5*time.Second), func() { n.event(Reload{}) })
 			}
 		} else {
@@ -622,7 +627,7 @@ func (n *simNode) kill(down time.Duration) {
 	n.w.note("%s: daemon killed", n.name)
 	n.silent = max(n.silent, n.w.Now()+down)
 	if n.w.quorum != nil {
-		n.confirmed = n.core.shutdown.confirmedByPeer()
+		n.confirmed = n.core.votes.ConfirmedByPeer()
 	}
 	n.core, n.paused = nil, 0 // the next process does not stand still
 	n.tick.Stop()
@@ -687,7 +692,7 @@ func (n *simNode) powerOn() {
 		// A switch that learns, a slow driver: that is what initdead is for.
 		n.booting = w.Now() + w.Between(0, w.base.Initdead*8/10)
 		n.silent = max(n.silent, n.booting)
-		if w.seed%4 == 0 || w.mutation == deafIsAlone {
+		if w.seed%4 == 0 || w.mutation == mutation.DeafIsAlone {
 			// Its interfaces get their addresses much later than that: the daemon sees it, and waits.
 			n.booting = max(n.booting, min(w.Now()+w.Between(w.base.Initdead, 4*w.base.Initdead), w.chaos+5*time.Second))
 			n.silent = max(n.silent, n.booting)

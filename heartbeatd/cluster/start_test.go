@@ -6,105 +6,112 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/classic"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/pergroup"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+
 	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // gateNode returns node1 of a settled cluster in which no peer holds anything. Its peer is node2, which prefers group 1.
-func gateNode(cfg Config) (*Node, *peer) {
+func gateNode(cfg Config) (*Node, *roster.Peer) {
 	cfg.Groups[1].Home = "node2"
 	n := New(cfg, 1, Saved{})
-	n.now, n.started, n.commUp = t0, t0, true
-	for _, p := range n.others {
+	n.clock.Now, n.clock.Started, n.life.Joined = t0, t0, true
+	for _, p := range n.roster.Others {
 		setCandidate(p, len(cfg.Groups))
 		p.Prove()
 	}
-	switch policy := n.policy.(type) {
-	case *classic:
-		policy.state = resStable
-	case *many:
-		policy.state = resStable
-	}
-	return n, n.byName["node2"]
+	n.life.Maintenance.Since = t0 // So the policy becomes stable without starting anything.
+	n.policy.Joined()
+	n.policy.Timers()
+	n.life.Maintenance.Since, n.acts, n.loop = time.Time{}, nil, nil
+	return n, n.roster.ByName["node2"]
 }
 
 func TestReasonsOfTheStartGate(t *testing.T) {
-	pending := func(change func(*fencing.Operation)) func(*Node, *peer) {
-		return func(_ *Node, p *peer) {
+	pending := func(change func(*fencing.Operation)) func(*Node, *roster.Peer) {
+		return func(_ *Node, p *roster.Peer) {
 			setLost(p)
 			change(p.RequestFence(t0))
 		}
 	}
 	for name, c := range map[string]struct {
 		nodes int
-		set   func(n *Node, p *peer)
-		want  blockReason
+		set   func(n *Node, p *roster.Peer)
+		want  gate.Reason
 		text  string
 	}{
-		"the peer holds nothing":   {2, func(*Node, *peer) {}, "", "not yet agreed"},
-		"the peer is fenced":       {2, func(_ *Node, p *peer) { setFenced(p) }, "", "not yet agreed"},
-		"the peer has shut down":   {2, func(_ *Node, p *peer) { p.Apply(member.ShutdownDone) }, "", "not yet agreed"},
-		"withdrawn":                {2, func(n *Node, _ *peer) { n.withdrawn = "a clone" }, blockedByNameConflict, "a clone"},
-		"shutdown":                 {2, func(n *Node, _ *peer) { n.shutdown.phase = releasing }, blockedByShutdown, "is stopping"},
-		"maintenance":              {2, func(n *Node, _ *peer) { n.maint.Since = t0 }, blockedByMaintenance, "hb_maint off"},
-		"joining":                  {2, func(n *Node, _ *peer) { n.commUp = false }, blockedByJoining, "initdead"},
-		"placement":                {3, func(n *Node, _ *peer) { n.cfg.Groups[1].Only = true }, blockedByPlacement, "prefer"},
-		"no majority":              {3, func(n *Node, _ *peer) { n.cfg.Quorum.Policy = quorum.Stop }, blockedByQuorum, "majority"},
-		"the peer is lost":         {2, func(_ *Node, p *peer) { setLost(p) }, blockedByLostPeer, "node2 may still run it"},
-		"fencing":                  {2, pending(func(*fencing.Operation) {}), blockedByFencing, "is being fenced"},
-		"fencing has failed":       {2, pending(func(f *fencing.Operation) { f.Failed = true }), blockedByFailedFence, "could not be fenced"},
-		"drbdd answers":            {2, pending(func(f *fencing.Operation) { f.Spared = true }), blockedByConnectedDRBD, "drbdd"},
-		"the peer is stopping":     {2, func(_ *Node, p *peer) { p.Apply(member.ShutdownBegun) }, blockedByStoppingPeer, "shutting down"},
-		"no report":                {2, func(_ *Node, p *peer) { forgetReports(p) }, blockedByMissingReport, "not reported"},
-		"no report of three":       {3, func(_ *Node, p *peer) { forgetReports(p) }, blockedByMissingReport, "not reported"},
-		"the peer holds it":        {2, func(_ *Node, p *peer) { p.res.holds = HoldLocal }, blockedByOwner, "node2 holds it"},
-		"it holds the other class": {2, func(_ *Node, p *peer) { p.res.holds = HoldForeign }, "", "not yet agreed"},
-		"a majority rules it out":  {3, func(_ *Node, p *peer) { setLost(p) }, "", "not yet agreed"},
-		"the owner of three is lost": {3, func(_ *Node, p *peer) {
-			p.res.many.held = []bool{false, true}
+		"the peer holds nothing":   {2, func(*Node, *roster.Peer) {}, "", "not yet agreed"},
+		"the peer is fenced":       {2, func(_ *Node, p *roster.Peer) { setFenced(p) }, "", "not yet agreed"},
+		"the peer has shut down":   {2, func(_ *Node, p *roster.Peer) { p.Apply(member.ShutdownDone) }, "", "not yet agreed"},
+		"withdrawn":                {2, func(n *Node, _ *roster.Peer) { n.life.Withdrawn = "a clone" }, notstarted.NameConflict, "a clone"},
+		"shutdown":                 {2, func(n *Node, _ *roster.Peer) { n.life.Phase = lifecycle.Releasing }, notstarted.Shutdown, "is stopping"},
+		"maintenance":              {2, func(n *Node, _ *roster.Peer) { n.life.Maintenance.Since = t0 }, notstarted.Maintenance, "hb_maint off"},
+		"joining":                  {2, func(n *Node, _ *roster.Peer) { n.life.Joined = false }, notstarted.Joining, "initdead"},
+		"placement":                {3, func(n *Node, _ *roster.Peer) { n.cfg.Groups[1].Only = true }, notstarted.Placement, "prefer"},
+		"no majority":              {3, func(n *Node, _ *roster.Peer) { n.cfg.Quorum.Policy = quorum.Stop }, notstarted.Quorum, "majority"},
+		"the peer is lost":         {2, func(_ *Node, p *roster.Peer) { setLost(p) }, notstarted.LostPeer, "node2 may still run it"},
+		"fencing":                  {2, pending(func(*fencing.Operation) {}), notstarted.Fencing, "is being fenced"},
+		"fencing has failed":       {2, pending(func(f *fencing.Operation) { f.Failed = true }), notstarted.FailedFence, "could not be fenced"},
+		"drbdd answers":            {2, pending(func(f *fencing.Operation) { f.Spared = true }), notstarted.ConnectedDRBD, "drbdd"},
+		"the peer is stopping":     {2, func(_ *Node, p *roster.Peer) { p.Apply(member.ShutdownBegun) }, notstarted.StoppingPeer, "shutting down"},
+		"no report":                {2, func(_ *Node, p *roster.Peer) { forgetReports(p) }, notstarted.MissingReport, "not reported"},
+		"no report of three":       {3, func(_ *Node, p *roster.Peer) { forgetReports(p) }, notstarted.MissingReport, "not reported"},
+		"the peer holds it":        {2, func(_ *Node, p *roster.Peer) { p.Claims.Holds = model.HoldLocal }, notstarted.Owner, "node2 holds it"},
+		"it holds the other class": {2, func(_ *Node, p *roster.Peer) { p.Claims.Holds = model.HoldForeign }, "", "not yet agreed"},
+		"a majority rules it out":  {3, func(_ *Node, p *roster.Peer) { setLost(p) }, "", "not yet agreed"},
+		"the owner of three is lost": {3, func(_ *Node, p *roster.Peer) {
+			p.Claims.Groups.Held = []bool{false, true}
 			setLost(p)
-		}, blockedByLostPeer, "node2 may still run it"},
-		"an unclean restart": {2, func(n *Node, p *peer) {
-			n.cfg.Fencing, p.doubt.classes = true, HoldLocal
-		}, blockedByRestartedPeer, "without a clean shutdown"},
-		"stopped in maintenance": {2, func(_ *Node, p *peer) {
-			p.picture.maint.Left, p.picture.runs = true, "-r"
+		}, notstarted.LostPeer, "node2 may still run it"},
+		"an unclean restart": {2, func(n *Node, p *roster.Peer) {
+			n.cfg.Fencing, p.Unclean.Classes = true, model.HoldLocal
+		}, notstarted.RestartedPeer, "without a clean shutdown"},
+		"stopped in maintenance": {2, func(_ *Node, p *roster.Peer) {
+			p.Report.Maintenance.Left, p.Report.Runs = true, "-r"
 			setLost(p)
-		}, blockedByUnmanagedPeer, "maintenance mode"},
-		"wait_for_peer": {2, func(n *Node, p *peer) {
+		}, notstarted.UnmanagedPeer, "maintenance mode"},
+		"wait_for_peer": {2, func(n *Node, p *roster.Peer) {
 			n.cfg.WaitForPeer = time.Hour
-			*p = peer{name: p.name, index: p.index}
+			*p = roster.Peer{Name: p.Name, Index: p.Index}
 			setLost(p)
-		}, blockedByWaitForPeer, "wait_for_peer"},
+		}, notstarted.WaitForPeer, "wait_for_peer"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, p := gateNode(testConfig([]string{"node1", "node2", "node3"}[:c.nodes]...))
 			c.set(n, p)
-			gate := &n.jobs.gate
-			if got := gate.blocker(1).reason; got != c.want {
+			if got := n.gate.Blocker(1).Reason; got != c.want {
 				t.Errorf("the reason is %q, want %q", got, c.want)
 			}
-			if text := gate.explain(1, gate.whyNot(1)); !strings.Contains(text, c.text) {
+			if text := n.gate.Explain(1, n.gate.WhyNot(1)); !strings.Contains(text, c.text) {
 				t.Errorf("the explanation %q lacks %q", text, c.text)
 			}
-			gate.start([]int{1}, false, func([]int) {})
-			if n.startJob(); (len(n.jobs.running) > 0) != (c.want == "") {
-				t.Errorf("the start runs: %v, with the reason %q", len(n.jobs.running) > 0, c.want)
+			n.gate.Start([]int{1}, false, func([]int) {})
+			if n.startJob(); (len(n.groups.Jobs.Running) > 0) != (c.want == "") {
+				t.Errorf("the start runs: %v, with the reason %q", len(n.groups.Jobs.Running) > 0, c.want)
 			}
 		})
 	}
 }
 
 // deferredFailover returns a node whose failover was still queued when the fenced peer came back.
-func deferredFailover(t *testing.T) (*Node, *peer) {
+func deferredFailover(t *testing.T) (*Node, *roster.Peer) {
 	t.Helper()
 	n, p := gateNode(testConfig("node1", "node2"))
 	setLost(p)
-	n.failOver(p)
+	n.failover.PeerFenced(p)
 	p.Apply(member.Returned)
-	setHeard(p, StatusActive)
-	if n.startJob(); len(n.jobs.running) > 0 {
+	setHeard(p, model.StatusActive)
+	if n.startJob(); len(n.groups.Jobs.Running) > 0 {
 		t.Fatal("the groups are started although the peer has returned and has not reported")
 	}
 	return n, p
@@ -112,39 +119,39 @@ func deferredFailover(t *testing.T) (*Node, *peer) {
 
 func TestADeferredStartIsMadeWhenThePeerHasReported(t *testing.T) {
 	n, p := deferredFailover(t)
-	if n.Step(t0, Reload{}); n.stopping {
+	if n.Step(t0, Reload{}); n.life.Exiting {
 		t.Fatal("the daemon reloads, and so forgets the deferred start")
 	}
 	setCandidate(p, 2)
-	if n.startJob(); len(n.jobs.running) == 0 || !slices.Equal(n.jobs.running[0].groups, []int{0, 1}) {
-		t.Errorf("the running job is %+v, want a start of both groups", n.jobs.running)
+	if n.startJob(); len(n.groups.Jobs.Running) == 0 || !slices.Equal(n.groups.Jobs.Running[0].Groups, []int{0, 1}) {
+		t.Errorf("the running job is %+v, want a start of both groups", n.groups.Jobs.Running)
 	}
 }
 
 func TestADeferredStartEndsWhenTheGroupIsReleased(t *testing.T) {
 	n, p := deferredFailover(t)
-	n.queueJob(Release, []int{1}, false, func([]int) {})
-	if setCandidate(p, 2); !slices.Equal(n.jobs.gate.deferred(), []int{0}) {
-		t.Errorf("the deferred groups are %v, want only group 0", n.jobs.gate.deferred())
+	n.groups.Enqueue(model.Release, []int{1}, false, func([]int) {})
+	if setCandidate(p, 2); !slices.Equal(n.groups.Deferred(), []int{0}) {
+		t.Errorf("the deferred groups are %v, want only group 0", n.groups.Deferred())
 	}
 }
 
 func TestAQueuedStartIsDroppedByAShutdown(t *testing.T) {
 	n, _ := gateNode(testConfig("node1", "node2"))
-	n.jobs.gate.start([]int{0}, false, func([]int) {})
-	n.shutdown.phase = releasing
-	if n.startJob(); len(n.jobs.running) > 0 {
+	n.gate.Start([]int{0}, false, func([]int) {})
+	n.life.Phase = lifecycle.Releasing
+	if n.startJob(); len(n.groups.Jobs.Running) > 0 {
 		t.Error("a group is started after the shutdown has begun")
 	}
 }
 
 func TestTheReasonIsLoggedOncePerChangeAndShown(t *testing.T) {
 	n, p := gateNode(testConfig("node1", "node2"))
-	n.here[0].become(GroupRunning, "")
+	n.groups.Here[0].Set(model.GroupRunning, "")
 	logged := func(seconds int) (lines []string) {
 		n.acts = nil
 		for range seconds {
-			n.now = n.now.Add(time.Second)
+			n.clock.Now = n.clock.Now.Add(time.Second)
 			n.startJob()
 		}
 		for _, a := range n.acts {
@@ -157,7 +164,7 @@ func TestTheReasonIsLoggedOncePerChangeAndShown(t *testing.T) {
 		t.Errorf("a reason that has lasted for a moment is logged: %q", got)
 	}
 	const prefix = "group LabRsc::b is not started on this node: node2 may still run it and "
-	fence := p.RequestFence(n.now)
+	fence := p.RequestFence(n.clock.Now)
 	if got, want := logged(60), []string{prefix + "is being fenced"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -177,8 +184,8 @@ func TestAPeerThatReturnedIsInDoubtAfterAnUncleanRestart(t *testing.T) {
 	setFenced(p)
 	p.Apply(member.Returned)
 	setCandidate(p, 2)
-	p.ours, p.res.holds = false, HoldLocal
-	if n.policy.restarted(p); lostClasses(p) != HoldLocal {
+	p.Heartbeatd, p.Claims.Holds = false, model.HoldLocal
+	if n.policy.PeerRestarted(p); lostClasses(p) != model.HoldLocal {
 		t.Errorf("the classes in doubt are %s, want local", lostClasses(p))
 	}
 }
@@ -187,14 +194,14 @@ func TestAPeerThatReturnedIsInDoubtAfterAnUncleanRestart(t *testing.T) {
 func TestAClaimWithoutARunningGroupEndsWithMaintenanceMode(t *testing.T) {
 	for _, nodes := range [][]string{{"node1", "node2"}, {"node1", "node2", "node3"}} {
 		n, p := gateNode(testConfig(nodes...))
-		switch policy := n.policy.(type) {
-		case *classic:
-			policy.held = HoldLocal
-		case *many:
-			policy.groups[0].held = true
+		switch current := n.policy.Policy.(type) {
+		case *classic.Policy:
+			current.Adopt(model.HoldLocal, model.HoldNone, model.HoldNone)
+		case *pergroup.Policy:
+			current.Adopt([]policy.HeldGroup{{Group: 0}})
 		}
 		forgetReports(p)
-		if n.policy.resume(); n.policy.keeps(0) {
+		if n.policy.EndMaintenance(); n.policy.Holds(0) {
 			t.Errorf("one of %d nodes still claims a stopped group that a peer may have taken", len(nodes))
 		}
 	}
@@ -203,15 +210,15 @@ func TestAClaimWithoutARunningGroupEndsWithMaintenanceMode(t *testing.T) {
 // A node that is left alive on the other side of a partition would fence this one.
 func TestFencingOfTheOtherSideIsCompletedWithoutDelay(t *testing.T) {
 	n, p := gateNode(testConfig("node1", "node2", "node3"))
-	for _, q := range n.others {
-		q.lastStatus = t0
+	for _, q := range n.roster.Others {
+		q.LastStatus = t0
 		setLost(q)
 	}
-	if n.policy.patience(p) == 0 {
+	if n.policy.FenceRank(p) == 0 {
 		t.Fatal("a node that runs nothing fences without a delay")
 	}
-	n.byName["node3"].fencing.BegunAt = t0.Add(time.Minute)
-	if got := n.policy.patience(p); got != 0 {
+	n.roster.ByName["node3"].Fencing.BegunAt = t0.Add(time.Minute)
+	if got := n.policy.FenceRank(p); got != 0 {
 		t.Errorf("after fencing node3, this node waits %d delays before it fences node2", got)
 	}
 }
@@ -221,13 +228,13 @@ func TestFencingOfTheOtherSideIsCompletedWithoutDelay(t *testing.T) {
 func TestDeadNodesDoNotCountTowardsTheMajorityForAStart(t *testing.T) {
 	n, _ := gateNode(testConfig("node1", "node2", "node3"))
 	n.cfg.Quorum.Policy = quorum.Stop
-	for _, p := range n.others {
-		p.vote.confirmed = t0
+	for _, p := range n.roster.Others {
+		n.votes.Of(p).Confirmed = t0
 	}
-	if setLost(n.others[0]); !n.quorum.mayStart() {
+	if setLost(n.roster.Others[0]); !n.votes.MayStart() {
 		t.Error("two of three nodes may not start a group")
 	}
-	if setLost(n.others[1]); n.quorum.mayStart() {
+	if setLost(n.roster.Others[1]); n.votes.MayStart() {
 		t.Error("a node may start a group although it has declared both peers dead")
 	}
 }

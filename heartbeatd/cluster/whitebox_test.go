@@ -3,6 +3,9 @@ package cluster
 import (
 	"testing"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 )
 
 // These are the only hand-written tests that use the inside of the core. All others use the harness.
@@ -11,22 +14,22 @@ import (
 // With mutated, it disables each of the two rules that hold the start back.
 func CheckStartThatWaited(t *testing.T, standby func() *Node, mutated bool) {
 	t.Helper()
-	wants := map[mutation]string{soundRules: "never"}
+	wants := map[mutation.Rule]string{mutation.None: "never"}
 	if mutated {
 		needMutations(t)
-		wants = map[mutation]string{startUnheard: "unconfirmed", startWhatWaited: "confirmed"}
+		wants = map[mutation.Rule]string{mutation.StartUnheard: "unconfirmed", mutation.StartWhatWaited: "confirmed"}
 	}
 	for broken, want := range wants {
 		n := standby()
-		n.broken = broken
-		n.queueJob(Acquire, []int{0}, false, func([]int) {})
+		n.cfg.Broken = broken
+		n.groups.Enqueue(model.Acquire, []int{0}, false, func([]int) {})
 		got := "never"
 		for _, step := range []struct {
 			name string
 			age  time.Duration
-		}{{"unconfirmed", n.within()}, {"confirmed", 0}} {
-			n.partner().vote.confirmed = n.now.Add(-step.age)
-			if n.startJob(); len(n.jobs.running) > 0 && got == "never" {
+		}{{"unconfirmed", n.votes.StopTime()}, {"confirmed", 0}} {
+			n.votes.Of(n.roster.Partner()).Confirmed = n.clock.Now.Add(-step.age)
+			if n.startJob(); len(n.groups.Jobs.Running) > 0 && got == "never" {
 				got = step.name
 			}
 		}
@@ -40,5 +43,5 @@ func CheckStartThatWaited(t *testing.T, standby func() *Node, mutated bool) {
 func BelieveAnyFence(t *testing.T, n *Node) {
 	t.Helper()
 	needMutations(t)
-	n.broken = believeAnyFence
+	n.cfg.Broken = mutation.BelieveAnyFence
 }

@@ -14,19 +14,12 @@ import (
 // pure lists the packages that decide (docs/architecture.md, "A pure core in a thin shell"). A
 // package that is not there yet is skipped; tests of these packages may do what they like.
 var pure = []string{
-	"heartbeatd/cluster/internal/member", "heartbeatd/cluster/internal/copies", "heartbeatd/cluster/internal/statecount", "heartbeatd/internal/arbiter",
+	"heartbeatd/internal/arbiter",
 	"heartbeatd/cluster", "heartbeatd/message", "heartbeatd/config", "heartbeatd/config/check", "heartbeatd/monitor", "heartbeatd/metrics", "heartbeatd/fence", "heartbeatd/outdate", "heartbeatd/quorum", "heartbeatd/rehearse", "heartbeatd/timeline", "heartbeatd/setup", "heartbeatd/convert", "heartbeatd/ipaddr", "heartbeatd/internal/addrword", "heartbeatd/internal/catalog", "heartbeatd/internal/inventory",
 	"heartbeatd/internal/status/health", "heartbeatd/internal/status/overview", "heartbeatd/internal/status/stopnote", "heartbeatd/internal/manifest", "heartbeatd/internal/admin/storage", "heartbeatd/internal/admin/storage/disks", "heartbeatd/internal/services", "heartbeatd/internal/published",
 	"heartbeatd/internal/backup", "heartbeatd/internal/announce", "heartbeatd/internal/announce/tsigkey", "heartbeatd/internal/seal",
-	"heartbeatd/cluster/internal/transport", "heartbeatd/cluster/internal/holdings", "heartbeatd/internal/plan",
-	"heartbeatd/cluster/internal/drbdhint", "heartbeatd/cluster/internal/fencing", "heartbeatd/cluster/internal/encryption", "heartbeatd/cluster/internal/maintenance",
-	"heartbeatd/internal/status/problem", "heartbeatd/internal/admin/design", "heartbeatd/internal/admin/files", "heartbeatd/internal/needs", "heartbeatd/internal/status/proof",
-	"heartbeatd/cluster/internal/apiclient", "heartbeatd/cluster/internal/carrier", "heartbeatd/cluster/internal/clone",
-	"heartbeatd/cluster/internal/failedops", "heartbeatd/cluster/internal/filecompare", "heartbeatd/cluster/internal/ipfail",
-	"heartbeatd/cluster/internal/linkhealth", "heartbeatd/cluster/internal/lostaddr", "heartbeatd/cluster/internal/mirror",
-	"heartbeatd/cluster/internal/model", "heartbeatd/cluster/internal/notify", "heartbeatd/cluster/internal/silence",
-	"heartbeatd/cluster/internal/stray", "heartbeatd/cluster/internal/supervise", "heartbeatd/cluster/internal/vipmap",
-	"heartbeatd/cluster/internal/witnessclient",
+	"heartbeatd/internal/plan",
+	"heartbeatd/internal/status/problem", "heartbeatd/internal/status/notstarted", "heartbeatd/internal/admin/design", "heartbeatd/internal/admin/files", "heartbeatd/internal/needs", "heartbeatd/internal/status/proof",
 	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/rate", "drbdd/replica/size", "drbdd/replica/internal/actlog", "drbdd/replica/internal/currency", "drbdd/replica/internal/invariants", "drbdd/replica/internal/lag", "drbdd/replica/internal/pace", "drbdd/internal/chunksum", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "drbdd/verbatim", "drbdd/config",
 	"internal/filetext", "internal/metrics", "internal/random", "internal/redact", "internal/sim", "internal/wording",
 }
@@ -35,6 +28,12 @@ var pure = []string{
 var allowed = map[string]bool{}
 
 func init() {
+	for _, pattern := range []string{"*", "*/*"} {
+		dirs, _ := filepath.Glob("../../" + coreInternal + pattern)
+		for _, dir := range dirs {
+			pure = append(pure, strings.TrimPrefix(dir, "../../"))
+		}
+	}
 	for _, p := range []string{
 		"bufio", "bytes", "cmp", "compress/bzip2", "compress/zlib", "container/heap", "crypto/hmac", "crypto/md5",
 		"crypto/sha1", "crypto/sha256", "crypto/sha512", "crypto/subtle", "encoding/base64", "encoding/binary", "encoding/hex", "encoding/json",

@@ -2,8 +2,6 @@ package rules
 
 import (
 	"go/ast"
-	"go/parser"
-	"go/token"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -22,24 +20,19 @@ func TestDrbddHasNoMutations(t *testing.T) {
 // TestHeartbeatdHasNoMutations checks the same for heartbeatd. The cluster core has switches, so an ordinary build must
 // take the file that makes them constant false, and no code may read the switch in another way.
 func TestHeartbeatdHasNoMutations(t *testing.T) {
-	checkLinksNoTestCode(t, "heartbeatd", "heartbeatd/cluster", "tests/") // hb_sim uses internal/sim.
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-f", `{{join .GoFiles " "}}`, module+"heartbeatd/cluster").Output()
+	checkLinksNoTestCode(t, "heartbeatd", "heartbeatd/cluster", "tests/", coreInternal+"coretest") // hb_sim uses internal/sim.
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-f", `{{join .GoFiles " "}}`, module+coreInternal+"mutation").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
 	files := strings.Fields(string(out))
-	if !slices.Contains(files, "mutation_off.go") || slices.Contains(files, "mutation_on.go") {
-		t.Errorf("an ordinary build must have mutation_off.go and not mutation_on.go, but it has %q", files)
+	if !slices.Contains(files, "off.go") || slices.Contains(files, "on.go") {
+		t.Errorf("an ordinary build must have off.go and not on.go, but it has %q", files)
 	}
-	fset := token.NewFileSet()
-	for _, name := range files {
-		file, err := parser.ParseFile(fset, filepath.Join("../../heartbeatd/cluster", name), nil, parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
+	for name, file := range productFiles(t, "heartbeatd/cluster", "*.go", "*/*/*.go", "*/*/*/*.go") {
 		for node := range ast.Preorder(file) {
-			if field, ok := node.(*ast.SelectorExpr); ok && field.Sel.Name == "broken" && name != "mutation.go" {
-				t.Errorf("%s: this use of the mutation switch would be in a release; call mutated instead", fset.Position(field.Pos()))
+			if field, ok := node.(*ast.SelectorExpr); ok && field.Sel.Name == "Broken" && filepath.Base(name) != "settings.go" {
+				t.Errorf("%s: this use of the mutation switch would be in a release; call Mutated instead", name)
 			}
 		}
 	}

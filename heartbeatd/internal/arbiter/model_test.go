@@ -266,7 +266,10 @@ func (s *state) requestVote(x int) {
 }
 
 func (s *state) pauseGroups() {
-	stop := arbiter.Stop{Quorum: s.quorum(active), Now: s.now.time(), Limit: s.now.time(), Pause: s.pause, CanPause: !s.connected}
+	stop := arbiter.Stop{Quorum: s.quorum(active), Now: s.now.time(), Limit: s.now.time(), Pause: s.pause}
+	if !s.connected {
+		stop.Pausable = arbiter.PausableNow
+	}
 	stop.Confirmed = s.echoOf > s.changedAt || s.flaw == pauseUnconfirmed
 	if s.witness && stop.Decide().Verdict == arbiter.PauseGroups {
 		s.pause = arbiter.Paused

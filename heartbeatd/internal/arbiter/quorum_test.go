@@ -162,16 +162,16 @@ func TestGoodbyeDecide(t *testing.T) {
 
 func TestStopDecide(t *testing.T) {
 	type e = Stop
-	base := e{Quorum: quorumIn(stateBoth), Now: present, Begin: inSeconds(-1), Limit: inSeconds(2), Keepalive: time.Second, CanPause: true, Confirmed: true}
+	base := e{Quorum: quorumIn(stateBoth), Now: present, Begin: inSeconds(-1), Limit: inSeconds(2), Keepalive: time.Second, Pausable: PausableNow, Confirmed: true}
 	checkVariants(t, base, []variant[e, StopVerdict]{
 		{"cut off", func(*e) {}, PauseGroups},
 		{"not yet", func(s *e) { s.Begin = inSeconds(1) }, NoChange},
 		{"with the vote", func(s *e) { s.State, s.Limit = stateAlone, present }, NoChange},
 		{"the peer cannot take over", func(s *e) { s.PeerBarred = true }, ExtendStopTime},
 		{"it has the vote all the same", func(s *e) { s.PeerBarred, s.State = true, stateOut }, StopGroups},
-		{"a job may still end", func(s *e) { s.Busy, s.Begin = true, inSeconds(-0.5) }, NoChange},
-		{"it takes too long", func(s *e) { s.Busy = true }, StopGroups},
-		{"no pause is possible", func(s *e) { s.CanPause = false }, StopGroups},
+		{"a job may still end", func(s *e) { s.Pausable, s.Begin = PausableAfterJob, inSeconds(-0.5) }, NoChange},
+		{"it takes too long", func(s *e) { s.Pausable = PausableAfterJob }, StopGroups},
+		{"no pause is possible", func(s *e) { s.Pausable = NotPausable }, StopGroups},
 		{"the state is not confirmed", func(s *e) { s.Confirmed = false }, StopGroups},
 		{"the vote is lost", func(s *e) { s.Begin, s.State, s.PeerDead = inSeconds(1), stateOut, true }, StopGroups},
 		{"the stop runs", func(s *e) { s.Stopping = true }, NoChange},

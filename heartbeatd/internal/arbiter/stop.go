@@ -32,8 +32,7 @@ type Stop struct {
 	PeerBarred bool // The peer has recorded that its copies are stale, so it can start none of the groups that run here.
 
 	Pause    Pause
-	CanPause bool // Only a job could prevent a pause, and each mirror is suspended or has no data.
-	Busy     bool // A job runs, or has left a group half started.
+	Pausable Pausable
 	// Confirmed says that the peer has heard the present State. Otherwise a delayed message with an earlier Out could
 	// let the peer take part again after a failover, and this node would never learn that it has lost.
 	Confirmed bool
@@ -59,7 +58,7 @@ const jobGrace = time.Second
 // Decide returns what the node must do now.
 func (s Stop) Decide() Decision[StopVerdict] {
 	lost := s.Witness && s.State.Word == quorum.Out
-	mayPause := s.Now.After(s.Begin) && s.CanPause && s.Confirmed && !lost
+	mayPause := s.Now.After(s.Begin) && s.Confirmed && !lost
 	switch {
 	case s.Pause == Overtaken, s.Pause != NotPaused && (lost || s.PeerAlone || s.Stopping):
 		return because(ResetMachine, "this node has no quorum, and cannot stop its paused groups while their mirror is suspended")
@@ -73,8 +72,8 @@ func (s Stop) Decide() Decision[StopVerdict] {
 	case s.Stopping, s.Pause == Pausing:
 	case s.Now.After(s.Begin) && s.PeerBarred && !lost && !s.PeerAlone:
 		return because(ExtendStopTime, "this node is cut off from the cluster, but continues because PEER has no current copy and cannot take over")
-	case mayPause && s.Busy && s.Now.Before(s.Begin.Add(jobGrace)):
-	case mayPause && !s.Busy:
+	case mayPause && s.Pausable == PausableAfterJob && s.Now.Before(s.Begin.Add(jobGrace)):
+	case mayPause && s.Pausable == PausableNow:
 		return because(PauseGroups, "this node is cut off from the cluster: its groups are paused until it reaches PEER or gets the vote of the witness (no_quorum_pause)")
 	case s.Now.After(s.Begin), lost && s.PeerDead:
 		return because(StopGroups, "this node is cut off from the cluster: stopping all resources (no_quorum stop)")
@@ -116,3 +115,13 @@ func WatchdogWait(shortest, stopTime time.Duration) time.Duration {
 	}
 	return shortest
 }
+
+// Pausable says whether the groups could be paused. That needs each mirror to be suspended or without data.
+type Pausable uint8
+
+// These are the answers.
+const (
+	NotPausable      Pausable = iota
+	PausableAfterJob          // A job runs, or has left a group half started.
+	PausableNow
+)

@@ -49,3 +49,6 @@ func Decode(s string) (m Mode) {
 	}
 	return m
 }
+
+// On reports whether the node is in maintenance mode.
+func (m Mode) On() bool { return !m.Since.IsZero() }

@@ -51,9 +51,21 @@ func (l *Layout) GroupIndex(key string) int {
 
 // Group is one line of haresources.
 type Group struct {
-	Key       string
+	Home      string // first word: the node it prefers
+	Key       string // second word
 	Resources []string
-	Name      string // It is only for operators, and may be empty.
+	Name      string // from haext.cf, only for operators (groupnames.go); may be empty
+	Disabled  bool   // haext.cf has a stopped line for it (stopped.go).
+
+	MirrorFirst bool // Its first resource promotes a mirror.
+
+	// IDs has an identity for each resource, which is the same in any line and spelling. It is empty for a resource that
+	// may run on several nodes. Without IDs, only whole lines have an owner.
+	IDs       []string
+	Announced []string // These are the subjects of its announce lines.
+
+	Prefer []string // with three nodes and more: who is next when the home cannot have it
+	Only   bool     // and nobody else
 }
 
 // Label is what messages call the group.
@@ -138,4 +150,16 @@ func Means(typed, resource string) bool {
 type Forgotten struct {
 	Resource, Node string
 	Failures       int
+}
+
+// Map converts each element of a list. A nil list stays nil.
+func Map[From, To any](list []From, convert func(From) To) []To {
+	if list == nil {
+		return nil
+	}
+	converted := make([]To, len(list))
+	for i, x := range list {
+		converted[i] = convert(x)
+	}
+	return converted
 }

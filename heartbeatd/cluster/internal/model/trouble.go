@@ -52,3 +52,6 @@ func (l *Layout) NoFailover(kind string, g int, why string) Trouble {
 	return Trouble{Kind: kind, Subject: key,
 		Text: fmt.Sprintf("a failover of group %s to %s would not work now", WithoutParameters(l.Groups[g].Label()), l.Node())}.Quote(": ", why)
 }
+
+// KindOther is the kind of a trouble that has none.
+const KindOther = "other"

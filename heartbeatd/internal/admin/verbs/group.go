@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -190,7 +191,7 @@ func (c *call) revive(v cluster.View, g cluster.GroupView) (steps []run.Step) {
 	case g.Disabled || g.Owner == "":
 	case g.State == "running" && (g.Check == cluster.CheckFailed || g.Check == cluster.CheckRetrying): // The monitor would wait for its next turn.
 		steps = append(steps, c.restartStep(v, g))
-	case g.State == "stopped" && !failed && (g.NotStarted == nil || g.NotStarted.Reason == "stopped" || byHand):
+	case g.State == "stopped" && !failed && (g.NotStarted == nil || g.NotStarted.Reason == notstarted.Stopped || byHand):
 		steps = append(steps, run.Step{Text: "Start group " + g.Label() + " on " + g.Owner + ".", Run: func(ctx context.Context) error { return c.startGroup(ctx, v, g, false) }})
 	}
 	if failed || len(g.Absent) > 0 {

@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 	"example.org/classicha.git/internal/wording"
 )
@@ -106,9 +107,9 @@ func (f *facts) related(how problem.Relation, cause, p cluster.Problem) bool {
 	case problem.AwaitsFencing:
 		return cause.Subject == f.partner() && f.mirror(p.Subject).AwaitsFencing()
 	case problem.AwaitsNode:
-		return f.recovers(p) || why.Peer == cause.Subject || why.Peer == "" && oneOf(why.Reason, "no_quorum", "copy_not_current", "not_allowed", "joining")
+		return f.recovers(p) || why.Peer == cause.Subject || why.Peer == "" && oneOf(why.Reason, notstarted.Quorum, notstarted.Copy, notstarted.Placement, notstarted.Joining)
 	case problem.InMaintenance:
-		return why.Reason == "maintenance" && cause.Subject == f.Node
+		return why.Reason == notstarted.Maintenance && cause.Subject == f.Node
 	case problem.Joining:
 		return len(f.awaitedNodes()) > 0
 	case problem.SameLink:

@@ -7,6 +7,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 )
@@ -88,9 +89,9 @@ func (f *facts) groupState(g cluster.GroupView) (state, note string) {
 		return stateDown, "its start failed"
 	case f.has("group_unknown", g.Key):
 		return stateUnknown, f.partner() + " may run it"
-	case oneOf(why.Reason, "drbd_connected", "peer_unmanaged", "wait_for_peer"):
+	case oneOf(why.Reason, notstarted.ConnectedDRBD, notstarted.UnmanagedPeer, notstarted.WaitForPeer):
 		return stateUnknown, why.Peer + " may run it"
-	case oneOf(why.Reason, "fencing", "fence_failed", "peer_lost"):
+	case oneOf(why.Reason, notstarted.Fencing, notstarted.FailedFence, notstarted.LostPeer):
 		return stateDown, "unless " + why.Peer + " still runs it"
 	case len(f.awaitedNodes()) > 0:
 		return stateDown, "unless " + strings.Join(f.awaitedNodes(), " or ") + " runs it"

@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 )
@@ -117,7 +118,7 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 			return f.stepsOf("last_start_failed", p)
 		}
 	case "group_runs_nowhere":
-		if oneOf(notStarted(f.group(p.Subject)).Reason, "stopped", "start_failed") {
+		if oneOf(notStarted(f.group(p.Subject)).Reason, notstarted.Stopped, notstarted.StartFailed) {
 			return f.stepsOf("stopped_by_operator", p)
 		}
 	case "carrier_lost", "address_lost":
@@ -180,7 +181,7 @@ func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem, usu
 		switch remedy := f.remedy(e); {
 		case problem.Of(e.Kind).Is(problem.Misjudged | problem.StaysOff): // The usual advice would be wrong.
 			return []Step{{Text: f.public(e)}}
-		case notStarted(f.group(e.Subject)).Reason == "maintenance":
+		case notStarted(f.group(e.Subject)).Reason == notstarted.Maintenance:
 			return f.stepsOf(cluster.KindMaintenance, cluster.Problem{Subject: f.Node})
 		case remedy != "":
 			return []Step{{Text: remedy}}

@@ -1,0 +1,27 @@
+package model
+
+import (
+	"time"
+)
+
+// Clock is the time of the current step and of the first one.
+type Clock struct {
+	Now     time.Time
+	Started time.Time
+}
+
+// Earliest collects the smallest non-zero time.
+type Earliest struct{ At time.Time }
+
+func (e *Earliest) Add(t time.Time) {
+	if !t.IsZero() && (e.At.IsZero() || t.Before(e.At)) {
+		e.At = t
+	}
+}
+
+func (c *Clock) Due(t time.Time) bool { return !t.IsZero() && !c.Now.Before(t) }
+
+// Format formats a time of the past by the clock as it is set now.
+func (c *Clock) Format(at time.Time) string {
+	return c.Now.Add(at.Sub(c.Now)).UTC().Format(time.DateTime) + " UTC"
+}

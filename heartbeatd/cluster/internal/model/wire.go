@@ -1,0 +1,29 @@
+package model
+
+import (
+	"strconv"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+// SeqOf returns the sequence number of a message, or 0 if it has none.
+func SeqOf(m *message.Message) uint64 {
+	seq, _ := transport.HexField(m, "seq")
+	return seq
+}
+
+// FieldHeartbeatd marks our messages for our own kind: real 3.0.6 nodes pass unknown
+// fields through without looking at them (heartbeat-wire 2).
+const FieldHeartbeatd = "hbd"
+
+func Hex(v uint64) string { return strconv.FormatUint(v, 16) }
+
+const (
+	StartupMargin = 2000 * time.Millisecond
+	StartupTime   = 5 * time.Second
+)
+
+// ReloadMargin is added to the announced deadtime and stop time during a reload.
+const ReloadMargin = 10 * time.Second

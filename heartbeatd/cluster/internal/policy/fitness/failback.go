@@ -1,0 +1,50 @@
+package fitness
+
+import (
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+)
+
+// This file is failback_delay: a home that has come back gets its groups when it has been active for that time and the
+// mirrored disks of the groups are whole. Commands do not wait for it. In maintenance the time stands still.
+
+func (fj *Judge) FailbackTime(home *roster.Peer) time.Time {
+	return home.ActiveAt.Add(fj.cfg.FailbackDelay)
+}
+
+// MayFailBack tells whether groups may go home now.
+func (fj *Judge) MayFailBack(home *roster.Peer, groups []int) bool {
+	if home.Report.Unchecked || fj.Of(home, groups...).Grade != Fit || !fj.carriers.AllowsFailback(home.Index, groups) {
+		return false
+	}
+	if fj.cfg.FailbackDelay == 0 {
+		return true
+	}
+	if fj.clock.Now.Before(home.GraceUntil) && !fj.cfg.Mutated(mutation.ReturnUnheard) { // this node stood still: the home may have booted meanwhile
+		return false
+	}
+	if (fj.clock.Now.Before(fj.FailbackTime(home)) || !fj.storage.InSync(groups)) && !fj.cfg.Mutated(mutation.ReturnAtOnce) {
+		return false
+	}
+	fj.log.Infof("group %s fails back to %s, which has been active for %s", fj.cfg.GroupLabels(groups), home.Name, fj.clock.Now.Sub(home.ActiveAt).Round(time.Second))
+	return true
+}
+
+// FailbackTimers lets the time stand still while somebody works on one of the two.
+func (fj *Judge) FailbackTimers() {
+	if fj.cfg.FailbackDelay == 0 {
+		return
+	}
+	for _, p := range fj.roster.Nodes {
+		switch still := fj.life.InMaintenance() || p.InMaintenance(); {
+		case still && p.MaintenanceAt.IsZero():
+			p.MaintenanceAt = fj.clock.Now
+		case !still && !p.MaintenanceAt.IsZero():
+			p.ActiveAt = p.ActiveAt.Add(fj.clock.Now.Sub(model.Later(p.MaintenanceAt, p.ActiveAt)))
+			p.MaintenanceAt = time.Time{}
+		}
+	}
+}

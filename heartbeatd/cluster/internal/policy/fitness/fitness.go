@@ -1,0 +1,165 @@
+// Package fitness judges whether a node can serve a group, and when a failback is due. Without it, a switchover could stop a
+// working service for a node that cannot start it.
+package fitness
+
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
+	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
+	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
+)
+
+// This file decides whether a node can serve a group. A failover after a failed check or a lost carrier avoids a node
+// that is unfit. A failback and a switchover interrupt a working service, so they avoid a doubtful node too.
+
+// This file covers the mirrors that no group names. They are in the status and can keep a group from moving, but they take no
+// part in the arbitration.
+
+// Outlet is what this package can request of the node.
+type Outlet interface {
+	OwnTroubles() []model.Trouble
+}
+
+// Judge decides whether a node can serve a group.
+type Judge struct {
+	cfg      *settings.Config
+	clock    *model.Clock
+	log      *eventlog.Log
+	life     *lifecycle.State
+	roster   *roster.Roster
+	groups   *groups.Table
+	reports  *reports.Exchange
+	storage  *storage.State
+	carriers *carrier.Tracker
+	files    *filecompare.Comparer
+	services *supervise.Supervisor
+	out      Outlet
+}
+
+// New returns the initial state.
+func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
+	groups *groups.Table, reports *reports.Exchange, storage *storage.State, carriers *carrier.Tracker, files *filecompare.Comparer,
+	services *supervise.Supervisor, out Outlet) *Judge {
+	return &Judge{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, reports: reports,
+		storage: storage, carriers: carriers, files: files, services: services, out: out}
+}
+
+type Grade uint8
+
+const (
+	Fit      Grade = iota
+	Doubtful       // The group may not work there.
+	Unfit          // The group would not start there, or clients could not reach it.
+)
+
+type Result struct {
+	Grade Grade
+	Why   string
+}
+
+// doubtfulKinds are the problems of a node that count against it. Their subject is the group or one of its announce lines.
+var doubtfulKinds = []string{"standby_cannot_start", failedops.KindLastStartFailed, supervise.KindBarred, "stray_resource", "announce_unreadable"}
+
+// Of returns the worst that is known about running the groups on the peer p.
+func (fj *Judge) Of(p *roster.Peer, groups ...int) Result {
+	return fj.Given(p, fj.TroublesOf(p), groups)
+}
+
+func (fj *Judge) TroublesOf(p *roster.Peer) []model.Trouble {
+	list := p.Report.Troubles
+	if p == fj.roster.Self {
+		list = fj.out.OwnTroubles()
+	}
+	if p == fj.roster.Self && len(fj.roster.Others) == 1 {
+		p = fj.roster.Other()
+	}
+	if p != fj.roster.Self {
+		list = append(slices.Clip(list), fj.files.Troubles(p.Index)...)
+		if fj.files.Pending(p.Index) {
+			list = append(list, model.Trouble{Kind: filecompare.KindDrift, Text: "the files of " + fj.cfg.Node + " and " + p.Name + " are still being compared"})
+		}
+	}
+	return list
+}
+
+func (fj *Judge) Given(p *roster.Peer, troubles []model.Trouble, groups []int) (worst Result) {
+	note := func(g Grade, why string) {
+		if g > worst.Grade {
+			worst = Result{g, why}
+		}
+	}
+	if fj.carriers.Lacks(p.Index, groups...) {
+		note(Unfit, "the clients' interface has no carrier on "+p.Name)
+	}
+	for _, g := range groups {
+		group := &fj.cfg.Groups[g]
+		if by := fj.groups.Disabler(g); by != nil && (fj.groups.Here[g].State.Runs() || fj.reports.ActivePeer(g) != nil) {
+			note(Unfit, "haext.cf on "+by.Name+" has a stopped line for group "+group.Label())
+		}
+		for _, m := range fj.storage.Mirrors {
+			if m.Group == group.Key {
+				note(fj.judgeMirror(p, g, m))
+			}
+		}
+		for _, m := range fj.storage.Unassigned {
+			note(fj.judgeUnassigned(p, g, m))
+		}
+		for _, t := range troubles {
+			concerns := func() bool {
+				return t.Subject == group.Key || t.Subject == model.OneField(group.Key) || slices.Contains(group.Announced, t.Subject)
+			}
+			if t.Kind == filecompare.KindDrift || slices.Contains(doubtfulKinds, t.Kind) && concerns() {
+				note(Doubtful, t.Text)
+			}
+		}
+	}
+	return worst
+}
+
+// judgeMirror needs a mirror between this node and the group's owner, or between this node as the owner and p.
+func (fj *Judge) judgeMirror(p *roster.Peer, g int, m mirror.MirrorView) (Grade, string) {
+	disk := m.PeerDisk
+	if p == fj.roster.Self {
+		disk = m.Disk
+	}
+	switch {
+	case p != fj.roster.Self && (m.Problem != "" || !fj.groups.Here[g].State.Runs() || fj.storage.PeerHasData(m)):
+	case m.Problem != "":
+		return Unfit, "mirror " + m.Name + " cannot be used on " + p.Name + ": " + m.Problem
+	case !m.Connected():
+		return Unfit, "mirror " + m.Name + " is not connected, so " + p.Name + " lacks the latest data"
+	case disk != "UpToDate":
+		return Doubtful, "the disk of mirror " + m.Name + " is " + disk + " on " + p.Name
+	}
+	return Fit, ""
+}
+
+// MarkedAt reports whether p has given up group g because a service in it failed there.
+func (fj *Judge) MarkedAt(p *roster.Peer, g int) bool {
+	return fj.services.Marked(p.Index, g) && (p == fj.roster.Self || !fj.cfg.Mutated(mutation.MoveForEver))
+}
+
+// judgeUnassigned assumes that group g uses m if both can be active on one node. A group that names a mirror of its own
+// probably does not, so it may still fail over.
+func (fj *Judge) judgeUnassigned(p *roster.Peer, g int, m mirror.MirrorView) (Grade, string) {
+	if m.Primary == (p == fj.roster.Self) {
+		return Fit, ""
+	}
+	result, why := fj.judgeMirror(p, g, m)
+	if slices.ContainsFunc(fj.storage.Mirrors, func(own mirror.MirrorView) bool { return own.Group == fj.cfg.Groups[g].Key }) {
+		result = min(result, Doubtful)
+	}
+	return result, why + " (no group names this mirror, so any group may use it)"
+}

@@ -1,0 +1,75 @@
+package legacy
+
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
+)
+
+// MayRun has no reports to go by. A live peer stops a group when its preferred node asks for it, and answers afterwards.
+func (l *Policy) MayRun(p *roster.Peer, g int) bool {
+	if p.Unmanaged() {
+		return l.roster.MayHaveReturned(p) || l.roster.MayRunOn(p, g)
+	}
+	_, unanswered := l.asking[g]
+	return !p.Alive() || unanswered || l.cfg.Groups[g].Home != l.cfg.Node
+}
+
+func (l *Policy) Owner(g int) (model.Ownership, string) {
+	_, asking := l.asking[g]
+	switch {
+	case !l.operating() || asking || l.giving[g]:
+		return model.Unsettled, ""
+	case l.groups.Here[g].State == model.GroupRunning || l.alone():
+		return model.Ours, ""
+	case l.other.Status == model.StatusDead:
+		return model.Unsettled, "" // it waits for the reset
+	case !l.other.Proved():
+		return model.Unsettled, "" // it is asked for the group when it is active
+	case l.cfg.Groups[g].Home == l.cfg.Node:
+		return model.Ours, ""
+	}
+	return model.Theirs, l.other.Name
+}
+
+// ScriptRequest: req_resource was run here. Whoever has the group is asked for it.
+func (l *Policy) ScriptRequest(key string) {
+	g := l.find(key)
+	if g < 0 || l.cfg.Groups[g].Home != l.cfg.Node || l.groups.Here[g].State == model.GroupRunning || !l.groups.Jobs.Idle() {
+		return
+	}
+	if w, _ := l.Owner(g); w == model.Ours {
+		l.askFor(g)
+	}
+}
+
+func (l *Policy) StartEnded(failed []int) {
+	for _, g := range failed {
+		l.log.Errorf("group %s could not be started on %s", l.cfg.Groups[g].Label(), l.cfg.Node)
+	}
+}
+
+// groupsLostTo returns the groups that p keeps if both nodes run them. This protocol has no reports, and what p last said
+// of its groups may be older than the partition, so p is taken to run all groups that prefer it.
+func (l *Policy) groupsLostTo(p *roster.Peer) []int {
+	return slices.DeleteFunc(append(l.cfg.GroupsNotOf(l.cfg.Node), l.cfg.GroupsOf(l.cfg.Node)...), func(g int) bool {
+		cl := l.roster.ClassAt(l.roster.Self, g)
+		theirs := policy.Claim{Maintenance: p.InMaintenance(), Runs: cl == model.HoldForeign || l.roster.MayRunOn(p, g), Rank: policy.RankIn(cl.Swap())}
+		return !policy.GivesWay(policy.Claim{Outvotes: l.votes.Outvotes(p), Rank: policy.RankIn(cl)}, theirs)
+	})
+}
+
+func (l *Policy) FenceRank(p *roster.Peer) arbiter.Rank { return l.failover.RankOfSides(p) }
+
+// With auto_failback legacy nobody takes a group back that its home could not start.
+func (l *Policy) Offered(int) bool { return true }
+
+func (l *Policy) StartAgain(g int) bool {
+	l.groups.RepeatFailed(g)
+	return true
+}
+
+func (l *Policy) Describe() policy.Summary { return policy.Summary{Phase: "legacy", Stable: !l.stops} }

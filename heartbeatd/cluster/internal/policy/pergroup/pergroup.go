@@ -1,0 +1,318 @@
+// Package pergroup places each group on its own. It is the policy of three or more nodes, and of two with "failover
+// per-group".
+//
+// A node starts a group only after every live peer has granted its claim, and a node grants a group to one claimant at a
+// time. Otherwise several survivors would take the groups of a dead node.
+package pergroup
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/failover"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
+	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/internal/random"
+)
+
+// Outlet is what this package can request of the node.
+type Outlet interface {
+	AnnounceGroups(groups []int)
+	Released(stuck []int)
+	Send(m *message.Message)
+}
+
+// Policy is the policy of three nodes or more, which the original cannot do (there every
+// survivor takes a dead node's groups). Ownership is kept for each group; before a node
+// starts one, every other living node of ours must grant it:
+//
+//	unowned group, we are its first candidate --hbd_claim--> all
+//	all --hbd_grant yes/no--> claimant; all yes: start it and report; one no: try later
+//
+// A node grants a group to one claimant at a time, and not while it knows, or cannot
+// exclude, another owner; so two nodes that have a living node in common never both
+// start it. Reports (type resource) carry the lists, with rsc_hold as the original's
+// summary. auto_failback legacy counts as on.
+type Policy struct {
+	policy.Defaults
+
+	cfg      *settings.Config
+	clock    *model.Clock
+	log      *eventlog.Log
+	life     *lifecycle.State
+	roster   *roster.Roster
+	groups   *groups.Table
+	votes    *votes.Tally
+	storage  *storage.State
+	failover *failover.Controller
+	gate     *gate.Gate
+	fitness  *fitness.Judge
+	carriers *carrier.Tracker
+	clones   *clone.Detector
+	dice     *random.Source
+	services *supervise.Supervisor
+	out      Outlet
+
+	names []string // names of the groups in messages: home/key
+	index map[string]int
+
+	state    policy.Phase
+	startsAt time.Time // when we stop waiting for reports of the others
+	evalAt   time.Time
+	placed   []group
+	claimID  uint64
+	askAt    time.Time // nobody is asked again before
+	reportAt time.Time // The results of the jobs that have ended are reported then.
+
+	sentState  policy.Phase // The last report had this state
+	sentFences [2]string    // and this fenceReport.
+}
+
+// New returns the initial state.
+func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
+	groups *groups.Table, votes *votes.Tally, storage *storage.State, failover *failover.Controller, gate *gate.Gate,
+	fitness *fitness.Judge, carriers *carrier.Tracker, clones *clone.Detector, dice *random.Source, services *supervise.Supervisor,
+	out Outlet) *Policy {
+	k := &Policy{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, votes: votes,
+		storage: storage, failover: failover, gate: gate, fitness: fitness, carriers: carriers, clones: clones, dice: dice,
+		services: services, out: out,
+		index: map[string]int{}, placed: make([]group, len(cfg.Groups))}
+	k.nameGroups()
+	return k
+}
+
+// group is what we do with one group.
+type group struct {
+	held    bool // ours: from the last grant until its scripts have stopped
+	took    bool // its owner was declared dead
+	away    bool // we handed it over by command: others first
+	lost    bool // its owner was declared dead and nobody has it yet
+	pinned  bool // of two nodes: the peer gave it up on purpose, so it does not fail back
+	busy    bool // a job for it is queued or runs
+	offered *roster.Peer
+	offerAt time.Time
+
+	claim   uint64 // number of our pending claim, 0 none
+	waiting map[*roster.Peer]bool
+	claimAt time.Time
+	retryAt time.Time
+
+	sent groupReport // The peers have been sent this.
+
+	grantee *roster.Peer // to whom we granted it
+
+	last    *roster.Peer // who had it last, as far as we know, this node included
+	lastGen uint64       // its run then
+	lastEnd time.Time    // when that was lost; zero: it was not
+}
+
+const (
+	evalEvery    = time.Second
+	settleTime   = 10 * time.Second
+	retryDelay   = 200 * time.Millisecond
+	reportDelay  = 100 * time.Millisecond
+	offerTimeout = 10 * time.Second
+)
+
+// heldAtRest reports whether this node holds the group, and is neither starting nor stopping it.
+func (g *group) heldAtRest() bool { return g.held && !g.busy }
+
+func (k *Policy) nameGroups() {
+	seen := map[string]int{}
+	for i, g := range k.cfg.Groups {
+		name := g.Home + "/" + g.Key
+		for seen[name]++; seen[name] > 1; seen[name]++ {
+			name += "+"
+		}
+		k.names = append(k.names, name)
+		k.index[name] = i
+	}
+}
+
+// Restore continues with what the previous incarnation held.
+func (k *Policy) Restore(saved policy.Saved) {
+	for i, g := range k.cfg.Groups {
+		if saved.Runs(i, g.Key) || saved.Lines != nil && saved.Lines[i].Stopped {
+			k.placed[i].held, k.placed[i].took = true, saved.Found
+			k.had(k.roster.Self, i)
+		}
+		k.placed[i].away = slices.Contains(saved.Away, g.Key)
+		k.placed[i].pinned = slices.Contains(saved.Pinned, g.Key)
+		if slices.Contains(saved.Idle, g.Key) {
+			k.placed[i].held = true // on paper: another node may have had it since
+		}
+	}
+}
+
+func (k *Policy) Joined() {
+	k.state = policy.Starting
+	k.out.Send(message.New("t", "starting", model.FieldHeartbeatd, "1"))
+	k.report("")
+	k.startsAt = k.clock.Now.Add(settleTime)
+	k.evalAt = k.clock.Now.Add(retryDelay)
+}
+
+func (k *Policy) has(p *roster.Peer, i int) bool {
+	return p.Claims.Groups.Held != nil && p.Claims.Groups.Held[i]
+}
+
+// hasOrClaims reports whether the last report of p lists group i as held or as claimed.
+func (k *Policy) hasOrClaims(p *roster.Peer, i int) bool {
+	return k.has(p, i) || (p.Claims.Groups.Claims != nil && p.Claims.Groups.Claims[i])
+}
+
+// lacks reports whether the haresources of p is known not to have group i.
+func (k *Policy) lacks(p *roster.Peer, i int) bool {
+	return p.Claims.Groups.Others != nil && !p.Claims.Groups.Others[i] && !k.has(p, i)
+}
+
+// peerWithout returns a live peer whose haresources lacks group i, or nil. Such a peer would not grant a switchover.
+func (k *Policy) peerWithout(i int) *roster.Peer {
+	for _, p := range k.roster.Others {
+		if p.Stays() && k.lacks(p, i) {
+			return p
+		}
+	}
+	return nil
+}
+
+func (k *Policy) soon() {
+	if k.evalAt.IsZero() || k.evalAt.After(k.clock.Now) {
+		k.evalAt = k.clock.Now
+	}
+}
+
+// settle resolves the conflicts about groups that p holds too (conflict.go). If tell is set, the winner repeats its claim,
+// but at most once a second, because the loser answers with its own until its scripts have ended.
+func (k *Policy) settle(p *roster.Peer, tell bool) {
+	if k.state != policy.Stable || !p.Negotiates() {
+		return
+	}
+	var kept []int
+	for i := range k.placed {
+		g := &k.placed[i]
+		if !g.heldAtRest() || !k.has(p, i) {
+			continue
+		}
+		switch lose := k.losesTo(p, i); {
+		case lose && k.life.InMaintenance():
+			g.held, g.took = false, false
+		case lose && p.InMaintenance():
+			k.log.Critf("both %s and %s run group %s: %s stops it, because %s is in maintenance mode", k.cfg.Node, p.Name, k.cfg.Groups[i].Label(), k.cfg.Node, p.Name)
+			k.release([]int{i}, nil)
+		case k.life.InMaintenance(), p.InMaintenance():
+		case lose && k.groups.Here[i].State == model.GroupStuck: // it was tried
+		case lose:
+			k.log.Critf("both %s and %s run group %s: %s stops it", k.cfg.Node, p.Name, k.cfg.Groups[i].Label(), k.cfg.Node)
+			k.release([]int{i}, nil)
+		case tell:
+			k.log.Rarely("both own a group", "both "+k.names[i], model.Crit, "both %s and %s run group %s: %s keeps it", k.cfg.Node, p.Name, k.cfg.Groups[i].Label(), k.cfg.Node)
+			kept = append(kept, i)
+		}
+	}
+	if len(kept) > 0 && !k.clock.Now.Before(p.NextClaimAt) {
+		p.NextClaimAt = k.clock.Now.Add(time.Second)
+		k.out.AnnounceGroups(kept)
+		k.report("")
+	}
+}
+
+func (k *Policy) PeerReturned(p *roster.Peer) {
+	p.Claims.Known, p.Claims.Stable = false, false
+	p.Claims.Groups.FencedAt = time.Time{}
+	k.report("partition")
+	k.soon()
+}
+
+func (k *Policy) PeerProved(p *roster.Peer) {
+	if k.state != policy.Init && k.state != policy.Shutdown {
+		k.report("partition")
+	}
+}
+
+func (k *Policy) PeerRestarted(p *roster.Peer) {
+	if k.pair() != nil {
+		p.NoteRestart(k.clock.Now) // If there is any, classic takes over and resolves it.
+	}
+	held := p.Claims.Groups.Held
+	for i := range k.placed {
+		if g := &k.placed[i]; g.waiting[p] { // The new incarnation will not answer.
+			k.dropClaim(g)
+		}
+		if g := &k.placed[i]; g.last == p && g.lastEnd.IsZero() {
+			g.lastEnd = k.clock.Now.Add(-k.cfg.Deadtime)
+		}
+	}
+	p.Claims.Forget()
+	p.Claims.Groups.Held = held
+	k.soon()
+}
+
+// MayHold: a node that did not take its leave may run anything by now. It may hold
+// nothing as we lose it, and take over later what it believes us to have lost.
+func (k *Policy) MayHold(p *roster.Peer) bool { return !p.ShutDown() }
+
+func (k *Policy) TakeOver(p *roster.Peer) {
+	p.Unclean = roster.UncleanRestart{}
+	for i := range k.placed {
+		g := &k.placed[i]
+		if k.has(p, i) {
+			g.lost = true
+		}
+		if g.last == p && g.lastEnd.IsZero() {
+			g.lastEnd = p.LastStatus
+		}
+		if g.grantee == p {
+			g.grantee = nil
+			g.lost = true
+		}
+		if g.offered == p {
+			g.offered = nil
+		}
+	}
+	p.Claims.Forget()
+	k.stopAwaiting(p)
+	k.soon()
+}
+
+func (k *Policy) PeerLeft(p *roster.Peer) {
+	p.Claims.Forget()
+	p.Claims.Known = true
+	for i := range k.placed {
+		g := &k.placed[i]
+		if g.grantee == p {
+			g.grantee = nil
+		}
+		if g.offered == p {
+			g.offered = nil
+		}
+	}
+	k.stopAwaiting(p)
+	k.soon()
+}
+
+// losesTo reports whether this node must give up group i, which p holds too.
+func (k *Policy) losesTo(p *roster.Peer, i int) bool {
+	return policy.GivesWay(
+		policy.Claim{Maintenance: k.life.InMaintenance(), Runs: k.groups.Here[i].State != model.GroupStopped, Outvotes: k.votes.Outvotes(p), Took: k.placed[i].took, Rank: k.rank(k.roster.Self, i)},
+		policy.Claim{Maintenance: p.InMaintenance(), Runs: k.roster.MayRunOn(p, i), Took: p.Claims.Groups.Took[i], Rank: k.rank(p, i)})
+}
+
+// groupReport is all that a report of the many policy says about one group.
+type groupReport struct {
+	held, took, away, failed, claimed bool
+	offered                           *roster.Peer
+}

@@ -1,0 +1,62 @@
+package policy
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+// Phase is the state of our own resources.
+type Phase uint8
+
+const (
+	Init Phase = iota
+	Starting
+	BothStarting
+	Received
+	Stable
+	Shutdown
+)
+
+// AskEvery is how often a peer is asked for a missing report.
+const AskEvery = 2 * time.Second
+
+// TypeOverheard is the type under which a policy gets what a node of legacy mode told itself:
+// that it starts a group of its own.
+const TypeOverheard = "ip-request-resp to itself"
+
+func (s Phase) String() string {
+	return [...]string{"init", "starting", "bothstarting", "rscrcvd", "stable", "shutdown"}[s]
+}
+
+// Negotiates reports whether the node exchanges reports: its communication is up, and it is not stopping.
+func (s Phase) Negotiates() bool { return s != Init && s != Shutdown }
+
+// NewReport begins the message in which a node of ours says what it holds.
+func NewReport(held model.Class, stable bool, info string) *message.Message {
+	m := message.New("t", "resource", "rsc_hold", held.String(), "rtype", "full", "isstable", "0")
+	if stable {
+		m.Set("isstable", "1")
+	}
+	if info != "" {
+		m.Set("info", info)
+	}
+	m.Set(model.FieldHeartbeatd, "1")
+	return m
+}
+
+// Saved is the part of cluster.Saved that the policies hand to their next incarnation.
+type Saved struct {
+	Held, Took                 model.Class
+	Found, PerGroup            bool
+	Groups, Idle, Away, Pinned []string
+	Lines                      []plan.LineState
+}
+
+// Runs reports whether line i, whose key is given, runs on this node.
+func (s Saved) Runs(i int, key string) bool {
+	return slices.Contains(s.Groups, key) && (s.Lines == nil || s.Lines[i].Runs)
+}

@@ -1,0 +1,48 @@
+package recovery
+
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+)
+
+// A start that has failed while a disk or a network was missing says nothing about the service. When that has arrived, the
+// node forgets the failure, and starts the group if it runs nowhere. Otherwise the order of a boot would decide whether the
+// service needs an operator.
+
+func (rr *Rules) PreconditionOf(g int, faulty []int) groups.Precondition {
+	switch {
+	case rr.services.InPart(g) || !rr.lacksPrecondition(g):
+		return groups.PreconditionMet
+	case slices.Contains(faulty, g):
+		return groups.PreconditionUnrelated
+	}
+	return groups.PreconditionFailed
+}
+
+// lacksPrecondition reports whether a mirror of group g has no current data, or one of its virtual IPs has no network.
+func (rr *Rules) lacksPrecondition(g int) bool {
+	return rr.carriers.Lacks(rr.roster.Self.Index, g) || slices.ContainsFunc(rr.storage.Mirrors, func(m mirror.MirrorView) bool {
+		return m.Group == rr.cfg.Groups[g].Key && !m.HasData()
+	})
+}
+
+func (rr *Rules) PreconditionTimers() {
+	for g := range rr.groups.Here {
+		h := &rr.groups.Here[g]
+		if h.Precondition == groups.PreconditionMet || rr.lacksPrecondition(g) || rr.groups.Jobs.Pending(g) || rr.gate.Refuses() {
+			continue
+		}
+		if h.Precondition == groups.PreconditionUnrelated && slices.ContainsFunc(rr.roster.Nodes, func(p *roster.Peer) bool { return p != rr.roster.Self && p.Stays() && rr.roster.MayRunOn(p, g) }) {
+			continue
+		}
+		if done := rr.policy.StartAgain(g); done {
+			rr.log.Infof("the disk or network that group %s lacked on %s has arrived: its failed start is cleared", rr.cfg.Groups[g].Label(), rr.cfg.Node)
+			h.Precondition = groups.PreconditionMet
+			rr.failedOps.Started(g)
+			rr.services.ForgetFailedStart(g)
+		}
+	}
+}

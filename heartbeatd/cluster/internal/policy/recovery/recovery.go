@@ -1,0 +1,197 @@
+// Package recovery decides what follows a fault of a service, disk or network on a live node: a repair in place, a
+// switchover, or a reset.
+//
+// A group leaves only for a node that has its data and can take it. Otherwise a partial fault would become an outage.
+package recovery
+
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
+	"example.org/classicha.git/heartbeatd/cluster/internal/ipfail"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/selfstop"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/clientnet"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
+	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
+	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/monitor"
+)
+
+// This file is about groups that run in part: their address and disk are there, and a service behind those does not start
+// on any node.
+
+// Outlet is what this package can request of the node.
+type Outlet interface {
+	LogAs(source, text string)
+	RecallStandby(resource string)
+	Send(m *message.Message)
+}
+
+// Rules decide whether a group with a fault is repaired here or moves.
+type Rules struct {
+	cfg       *settings.Config
+	clock     *model.Clock
+	log       *eventlog.Log
+	life      *lifecycle.State
+	roster    *roster.Roster
+	groups    *groups.Table
+	clientnet *clientnet.Network
+	storage   *storage.State
+	selfstop  *selfstop.Guard
+	gate      *gate.Gate
+	fitness   *fitness.Judge
+	carriers  *carrier.Tracker
+	failedOps *failedops.Record
+	ipfail    *ipfail.Client
+	services  *supervise.Supervisor
+	policy    policy.Policy
+	out       Outlet
+}
+
+// New returns the initial state.
+func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
+	groups *groups.Table, clientnet *clientnet.Network, storage *storage.State, selfstop *selfstop.Guard, gate *gate.Gate,
+	fitness *fitness.Judge, carriers *carrier.Tracker, failedOps *failedops.Record, ipfail *ipfail.Client, services *supervise.Supervisor,
+	policy policy.Policy, out Outlet) *Rules {
+	return &Rules{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, clientnet: clientnet,
+		storage: storage, selfstop: selfstop, gate: gate, fitness: fitness, carriers: carriers, failedOps: failedOps, ipfail: ipfail,
+		services: services, policy: policy, out: out}
+}
+
+func (rr *Rules) Keeps(g int) bool {
+	return rr.cfg.Mutated(mutation.RestoreWhatLeft) || (rr.groups.Here[g].State == model.GroupRunning && !rr.life.Stopping() && !rr.life.InMaintenance())
+}
+
+func (rr *Rules) Undisturbed(g int) bool {
+	maintenance := rr.life.InMaintenance() && !rr.cfg.Mutated(mutation.WatchInMaintenance)
+	return !maintenance && !rr.life.Stopping() && !rr.groups.Jobs.Pending(g)
+}
+
+func (rr *Rules) Watched(g int) bool {
+	if rr.cfg.Mutated(mutation.RestartUnasked) {
+		for i, m := range rr.cfg.Monitors {
+			if state, _, _ := rr.services.Status(i); m.Group == g && state == monitor.Restarting {
+				return true
+			}
+		}
+	}
+	return rr.cfg.Mutated(mutation.WatchWhatMoves) || (rr.groups.Here[g].State == model.GroupRunning && rr.Undisturbed(g))
+}
+
+func (rr *Rules) MayRestart(g int) bool {
+	return rr.cfg.Mutated(mutation.RestartUnasked) || (rr.groups.JobsAllow(g) && rr.gate.IsOurs(g))
+}
+
+func (rr *Rules) MayRestore(g int) bool {
+	return rr.groups.JobsAllow(g) && !rr.selfstop.Overdue() && (rr.gate.IsOurs(g) || rr.cfg.Mutated(mutation.RestoreWhatLeft))
+}
+
+func (rr *Rules) PeerHasData(g int) bool {
+	return !slices.ContainsFunc(rr.storage.MirrorsWith(g), func(m mirror.MirrorView) bool { return !rr.storage.PeerHasData(m) })
+}
+
+func (rr *Rules) FailoverObstacle(g int) string {
+	switch {
+	case rr.cfg.FailedStay:
+		return `"emergency exit" keeps a failed group on its node`
+	case slices.ContainsFunc(rr.storage.MirrorsWith(g), func(m mirror.MirrorView) bool { return !rr.storage.PeerReachesData(m) }):
+		return "the peer's DRBD disk may not be up to date"
+	case rr.cfg.Mutated(mutation.LeaveAnyway):
+		return ""
+	case rr.policy.CouldLeave(g):
+		return rr.harmToOtherGroups(g)
+	}
+	return "no other node can take it now"
+}
+
+// harmToOtherGroups returns why a failover of group g would take down a healthy group that moves with it, or "".
+func (rr *Rules) harmToOtherGroups(g int) string {
+	for _, o := range rr.policy.Together(g) {
+		if node, failed := rr.failedOps.PeerWithFailedStart(o); failed && o != g && rr.services.Works(o) {
+			return "group " + rr.cfg.Groups[o].Label() + " would move too, and its last start on " + node + " failed (fix that, then run hb_cleanup)"
+		}
+	}
+	return ""
+}
+
+func (rr *Rules) Owns(g int) bool {
+	switch {
+	case rr.groups.MayRun(g) || rr.groups.Jobs.Pending(g) || rr.groups.Disabled(g):
+		return true
+	case rr.cfg.NoResources, rr.cfg.AutoFailback == model.FailbackLegacy && len(rr.roster.Nodes) <= 2: // These policies keep no record of ownership.
+		return rr.cfg.Groups[g].Home == rr.cfg.Node
+	}
+	return rr.policy.Holds(g)
+}
+
+// PeerCanReplace needs track_copies: without it, the last state that drbdd has reported may be out of date.
+func (rr *Rules) PeerCanReplace() bool {
+	if rr.storage.Copies == nil || !rr.storage.Copies.PeerHasDisks() || !rr.storage.PeerReachesClients() || rr.cfg.FailedStay {
+		return false
+	}
+	p := rr.roster.Other()
+	for g, group := range rr.cfg.Groups {
+		behind := func(m mirror.MirrorView) bool { return m.Group == group.Key && !rr.storage.PeerReportsData(m) }
+		if rr.groups.MayRun(g) && (!rr.roster.Allowed(p, g) || rr.carriers.Lacks(p.Index, g) || slices.ContainsFunc(rr.storage.Mirrors, behind)) {
+			return false
+		}
+	}
+	return p.Available() && !p.Leaving()
+}
+
+func (rr *Rules) OwnedElsewhere(g int) bool {
+	return slices.ContainsFunc(rr.roster.Others, func(p *roster.Peer) bool { return p.Alive() && rr.policy.PeerOwns(p, g) })
+}
+
+func (rr *Rules) SwitchTarget(g int, acceptable func(node int) bool) (node int, ok bool) {
+	return roster.IndexOf(rr.policy.SwitchTarget(g, func(p *roster.Peer) bool {
+		return acceptable(p.Index) && rr.fitness.Of(p, rr.policy.Together(g)...).Grade < fitness.Unfit
+	}))
+}
+
+// MayRunInPart is the groups that can be started whole nowhere: they were given up here before, or no other node is left to
+// try. What can be started of them stays here: an address and a disk are better than nothing.
+func (rr *Rules) MayRunInPart(groups []int) (keep []int) {
+	for _, g := range groups {
+		others, failed := 0, 0
+		for _, p := range rr.roster.Others {
+			if p.Alive() && rr.roster.Allowed(p, g) {
+				others++
+				untold := len(rr.roster.Others) > 1 && !p.Claims.Known // if it can start the group, the monitor sends it there
+				if untold || rr.roster.StateOn(p, g) == model.GroupFailed {
+					failed++
+				}
+			}
+		}
+		if rr.groups.Monitored(g) && (rr.fitness.MarkedAt(rr.roster.Self, g) || failed == others || rr.policy.Offered(g)) {
+			keep = append(keep, g)
+		}
+	}
+	return keep
+}
+
+// Restart queues a job that is dropped if the group is no longer ours when its turn comes.
+func (rr *Rules) Restart(monitor, from int) {
+	g := rr.cfg.Monitors[monitor].Group
+	j := rr.groups.Enqueue(model.Restart, []int{g}, false, func([]int) {})
+	j.From, j.Monitor = from, monitor
+	j.StillWanted = func() bool { return (rr.Keeps(g) && rr.gate.IsOurs(g)) || rr.cfg.Mutated(mutation.RestartUnasked) }
+}
+
+// Restore queues a job that is dropped if the group no longer runs here when its turn comes.
+func (rr *Rules) Restore(g int, cancelled func()) {
+	j := rr.groups.Enqueue(model.Restore, []int{g}, false, func([]int) { cancelled() })
+	j.StillWanted = func() bool { return rr.Keeps(g) }
+}

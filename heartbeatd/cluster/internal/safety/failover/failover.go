@@ -1,0 +1,228 @@
+// Package failover answers "when do we fence?", and leads from the death of a peer to the takeover of its groups.
+//
+// A silent peer may still run its groups behind a broken link, so a takeover needs a reason to believe that it does not: it
+// has said goodbye, it has been fenced, its stop time is over (no_quorum), or the operator has confirmed that it is off.
+// Otherwise the service would have two owners. Only a cluster with neither fencing nor quorum takes over on silence alone,
+// as Heartbeat does. Controller.apply carries out the verdict of arbiter.Failover, and is the only way to a takeover.
+//
+// With a fence device, this node fences a peer in four cases:
+//
+//	it is dead and may hold a group                               PeerDied
+//	it is dead, and a mirror must not continue beside its copy    FenceForMirror
+//	it is dead and holds nothing, but would fence this node       defend
+//	it has restarted, and may have left groups running            Fence, from policy/classic
+//
+// arbiter.Fence then chooses the moment (race.go). The node that serves less waits longer, or both would lose power. There
+// is no fencing while the peer's DRBD is connected, during wait_for_peer, or by a node that could not serve. Maintenance
+// mode allows it only for a suspended mirror. A failed fencing is repeated.
+package failover
+
+import (
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/clientnet"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/internal/witnessclient"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/quorum"
+)
+
+// This file carries out the decision of package arbiter about a dead node. The policy chooses what is started then.
+
+// Policy is what this package needs of policy.Policy, which documents the methods.
+type Policy interface {
+	PeerLeft(p *roster.Peer)
+	TakeOver(p *roster.Peer)
+	LeaveAlone(p *roster.Peer)
+	AwaitFence(p *roster.Peer)
+	SurvivedFence(p *roster.Peer)
+	WasFenced(p *roster.Peer, gen uint64)
+	MayHold(p *roster.Peer) bool
+	IsFencer(p *roster.Peer) bool
+	FenceRank(p *roster.Peer) arbiter.Rank
+}
+
+// Outlet is what this package can request of the node.
+type Outlet interface {
+	fencing.Outlet
+	AlertFenced(node, reason string)
+	AlertNotFenced(node, reason string)
+	DistrustDevice(node string)
+	Fenced(node string)
+	MarkDead(p *roster.Peer)
+	ResumeStop()
+	Send(m *message.Message)
+}
+
+// Controller leads from the death of a peer to the takeover of its groups.
+type Controller struct {
+	WaitOver    bool      // The wait has ended, or does not apply to this start.
+	WaitEnd     time.Time // The wait ends at this time. It is zero until an unheard peer has been declared dead.
+	loggedDelay time.Duration
+	refusedAt   time.Time // The last packet of a peer with another secret came at this time.
+
+	cfg       *settings.Config
+	clock     *model.Clock
+	log       *eventlog.Log
+	life      *lifecycle.State
+	roster    *roster.Roster
+	groups    *groups.Table
+	clientnet *clientnet.Network
+	reports   *reports.Exchange
+	votes     *votes.Tally
+	storage   *storage.State
+	witness   *witnessclient.Client
+	policy    Policy
+	out       Outlet
+}
+
+// New returns the initial state.
+func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
+	groups *groups.Table, clientnet *clientnet.Network, reports *reports.Exchange, votes *votes.Tally, storage *storage.State,
+	witness *witnessclient.Client, policy Policy, out Outlet) *Controller {
+	for _, p := range roster.Others {
+		p.Fencing.Target = fencing.NewTarget(p.Name, out)
+	}
+	return &Controller{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, clientnet: clientnet,
+		reports: reports, votes: votes, storage: storage, witness: witness, policy: policy, out: out}
+}
+
+func (f *Controller) Evidence(p *roster.Peer) arbiter.Failover {
+	e := arbiter.Failover{
+		Loss: f.votes.Loss(p), Mode: f.life.Mode(), Off: f.votes.Of(p).Off, Awaited: f.Awaits(p), Unmanaged: p.Unmanaged(),
+		MayHold:   !p.UnheardSinceReload(member.Down) && (!p.Proved() || p.Report.OpenEdit && !p.ShutDown() || f.policy.MayHold(p)),
+		Returning: f.votes.Returning(p) && !f.cfg.Mutated(mutation.ShootWhoReturns), Delegated: !f.policy.IsFencer(p), Grants: len(f.roster.Nodes) > 2,
+	}
+	if p.FencePending() {
+		e.Fence = arbiter.Fencing
+	}
+	return e
+}
+
+// PeerDied begins what follows the death of a node.
+func (f *Controller) PeerDied(p *roster.Peer) {
+	e := f.Evidence(p)
+	e.Fence = arbiter.NotFenced // A pending operation may be meant for an earlier incarnation.
+	f.Apply(p, e.Decide())
+}
+
+// PeerFenced continues the failover once p has been fenced. With a witness, this node first becomes alone.
+func (f *Controller) PeerFenced(p *roster.Peer) {
+	e := f.Evidence(p)
+	e.Fence = arbiter.Fenced
+	d := e.Decide()
+	if d.Verdict == arbiter.AwaitQuorum {
+		f.votes.Of(p).Off = max(f.votes.Of(p).Off, arbiter.KnownOff)
+	}
+	f.Apply(p, d)
+}
+
+// takeOverReleased follows the goodbye of p.
+func (f *Controller) takeOverReleased(p *roster.Peer) {
+	e := f.Evidence(p)
+	e.Goodbye = true
+	f.Apply(p, e.Decide())
+}
+
+// Reconsider decides again about a failover that waits, and acts if the verdict has changed.
+func (f *Controller) Reconsider(p *roster.Peer) {
+	switch {
+	case p.ShutDown():
+		f.takeOverReleased(p)
+	case !p.DeclaredDead():
+		f.votes.Of(p).Failover = arbiter.NoFailover
+	default:
+		if d := f.Evidence(p).Decide(); d.Verdict != f.votes.Of(p).Failover {
+			f.Apply(p, d)
+		}
+	}
+}
+
+// Apply is the only way to the groups of another node that has not handed them over.
+func (f *Controller) Apply(p *roster.Peer, d arbiter.Decision[arbiter.FailoverVerdict]) {
+	f.votes.Of(p).Failover = d.Verdict
+	why := d.Reason.About(p.Name)
+	withoutFencing := func(result string) {
+		f.out.Send(message.New("t", "stonith", "node", p.Name, "result", result))
+		f.takeOver(p)
+	}
+	switch d.Verdict {
+	case arbiter.NoFailover:
+		if why != "" {
+			f.log.Infof("%s", why)
+		}
+	case arbiter.InMaintenance:
+		f.log.Critf("%s", why)
+		f.policy.LeaveAlone(p)
+	case arbiter.LeaveUnmanaged:
+		f.log.Warnf("%s", why)
+		if f.roster.MayHaveReturned(p) {
+			f.log.Warnf("%s may have taken over more groups while heartbeat was down here: no groups are started until that node sends a heartbeat or \"hb_takeover\" has fenced it", p.Name)
+		}
+		f.policy.LeaveAlone(p)
+	case arbiter.AwaitPeer:
+		f.beginWait(p)
+	case arbiter.AwaitQuorum, arbiter.AwaitOwnFence: // quorumTimers decides again.
+	case arbiter.AwaitFenceResult:
+		f.log.Infof("%s", why)
+		f.policy.AwaitFence(p)
+	case arbiter.FenceFirst:
+		if f.cfg.Mutated(mutation.SkipFencing) {
+			f.takeOver(p)
+			return
+		}
+		f.Fence(p)
+	case arbiter.NothingToTake:
+		f.log.Infof("%s", why)
+		withoutFencing("unneeded")
+		f.defend(p)
+	case arbiter.LetOthersTake:
+		f.log.Critf("%s", why)
+		f.takeOver(p)
+	case arbiter.TakeReleased:
+		f.policy.PeerLeft(p)
+	case arbiter.TakeFenced:
+		f.takeOver(p)
+	case arbiter.TakeStopped:
+		f.log.Infof("%s (no_quorum %s)", why, f.cfg.Quorum.Policy)
+		f.log.Infof("Resources being acquired from %s.", p.Name)
+		p.Apply(member.ConfirmedDown)
+		withoutFencing("unneeded")
+	case arbiter.TakeUnprotected:
+		f.log.Warnf("%s", why)
+		f.log.Warnf("Shared disks are not protected.")
+		f.log.Infof("Resources being acquired from %s.", p.Name)
+		withoutFencing("n_stnth")
+	}
+}
+
+// takeOver records that the dead node p runs nothing, and lets the policy take over its groups.
+func (f *Controller) takeOver(p *roster.Peer) {
+	p.Apply(member.AssumedDown)
+	f.policy.TakeOver(p)
+}
+
+// PeerLeft handles the graceful stop of p. With a witness, this node first becomes alone.
+func (f *Controller) PeerLeft(p *roster.Peer, m *message.Message) {
+	if f.roster.Partner() != p || !f.votes.Enforced() {
+		f.takeOverReleased(p)
+		return
+	}
+	f.votes.ReadState(p, m.Get(votes.FieldQuorum))
+	f.votes.Of(p).Off, f.votes.Of(p).Failover = arbiter.MayRun, arbiter.AwaitQuorum
+	if f.votes.Of(p).State.Word == quorum.Out {
+		f.votes.Of(p).Off = arbiter.KnownOff
+	}
+}

@@ -1,0 +1,52 @@
+package gate_test
+
+import (
+	"testing"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/coretest"
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
+	"example.org/classicha.git/heartbeatd/quorum"
+)
+
+// Each change happens while the start is queued.
+func TestQueuedStart(t *testing.T) {
+	type rig = *coretest.Rig
+	lost := func(r rig) { r.PeerHolds = true; coretest.Lose(r.Peer) }
+	for name, c := range map[string]struct {
+		change func(rig)
+		reason gate.Reason
+		effect string
+	}{
+		"nothing":                {func(rig) {}, "", "runs"},
+		"a clone":                {func(r rig) { r.Life.Withdrawn = "clone" }, notstarted.NameConflict, "dropped"},
+		"shutdown":               {func(r rig) { r.Life.Phase = lifecycle.Releasing }, notstarted.Shutdown, "dropped"},
+		"maintenance":            {func(r rig) { r.Life.Maintenance.Since = r.Clock.Now }, notstarted.Maintenance, "dropped"},
+		"a stopped line":         {func(r rig) { r.Config.Groups[0].Disabled = true }, notstarted.StoppedLine, "deferred"},
+		"not joined":             {func(r rig) { r.Life.Joined = false }, notstarted.Joining, "deferred"},
+		"no quorum":              {func(r rig) { r.Config.Quorum.Policy = quorum.Stop; r.Wait(time.Minute) }, notstarted.Quorum, "waits"},
+		"the peer holds it":      {func(r rig) { r.PeerHolds = true }, notstarted.Owner, "deferred"},
+		"the peer is lost":       {lost, notstarted.LostPeer, "deferred"},
+		"its fencing has failed": {func(r rig) { lost(r); r.Peer.RequestFence(r.Clock.Now).Failed = true }, notstarted.FailedFence, "deferred"},
+		"it is fenced":           {func(r rig) { lost(r); r.Peer.Apply(member.ConfirmedDown) }, "", "runs"},
+	} {
+		r := coretest.New(2)
+		r.Gate.Start([]int{0}, false, nil)
+		c.change(r)
+		effect := "dropped"
+		switch j := r.Groups.NextJob(r.Gate.HoldsBack); {
+		case j == nil:
+			effect = "waits"
+		case len(j.Admit(j.Groups)) > 0:
+			effect = "runs"
+		case r.Groups.Here[0].Deferred:
+			effect = "deferred"
+		}
+		if reason := r.Gate.Blocker(0).Reason; reason != c.reason || effect != c.effect {
+			t.Errorf("%s: got %q and %q, want %q and %q", name, reason, effect, c.reason, c.effect)
+		}
+	}
+}

@@ -1,0 +1,75 @@
+// Package clientnet judges whether clients can reach this node, from the carrier of the virtual IPs and from the ping nodes.
+// Without that, a tie-break could choose the node that is cut off.
+package clientnet
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+)
+
+// This file judges whether clients can reach this node, from the carrier of the virtual IPs and from the ping nodes.
+
+// Network is the network of the clients, as this node sees it.
+type Network struct {
+	cfg      *settings.Config
+	clock    *model.Clock
+	roster   *roster.Roster
+	groups   *groups.Table
+	carriers *carrier.Tracker
+}
+
+// New returns the initial state.
+func New(cfg *settings.Config, clock *model.Clock, roster *roster.Roster, groups *groups.Table, carriers *carrier.Tracker) *Network {
+	return &Network{cfg: cfg, clock: clock, roster: roster, groups: groups, carriers: carriers}
+}
+
+// LostAt returns when this node lost its clients, or the zero time if it has not. A ping node counts only if it
+// has answered since the given time.
+func (cn *Network) LostAt(since time.Time) (at time.Time) {
+	for _, p := range cn.roster.Pings {
+		at = model.Later(at, p.LastStatus)
+	}
+	if !at.IsZero() && at.Before(since) {
+		return at
+	}
+	at = time.Time{}
+	active := cn.groups.RunsSomething()
+	for g := range cn.groups.Here {
+		if active && !cn.groups.Here[g].State.Runs() {
+			continue
+		}
+		lost := cn.carriers.LostAt(g)
+		if lost.IsZero() {
+			return lost
+		}
+		at = model.Later(at, lost)
+	}
+	return at
+}
+
+// RecentPing returns the oldest time of a ping reply that still shows a working network.
+func (cn *Network) RecentPing() time.Time {
+	return cn.clock.Now.Add(-max(cn.cfg.Deadtime/2, 2*cn.cfg.Keepalive))
+}
+
+// LostWith reports whether one of two nodes has lost its clients together with its peer. An older loss does not
+// count: the peer would have taken over if it were better off.
+func (cn *Network) LostWith(p *roster.Peer) bool {
+	return len(cn.roster.Nodes) == 2 && !p.LastStatus.IsZero() && cn.LostAt(cn.RecentPing()).After(p.LastStatus.Add(-cn.cfg.Deadtime))
+}
+
+// ReachesAll reports whether this node could serve every group.
+func (cn *Network) ReachesAll() bool {
+	for g := range cn.groups.Here {
+		if cn.carriers.Lacks(cn.roster.Self.Index, g) {
+			return false
+		}
+	}
+	return len(cn.roster.Pings) == 0 || slices.ContainsFunc(cn.roster.Pings, func(p *roster.Peer) bool { return p.LastStatus.After(cn.RecentPing()) })
+}

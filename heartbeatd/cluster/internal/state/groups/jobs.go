@@ -1,0 +1,166 @@
+package groups
+
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+)
+
+// Queue runs the scripts of groups. The jobs of one group run in the order in which they were requested, so that a
+// release never overtakes the start that it has to undo. schedule.go decides which jobs run side by side.
+type Queue struct {
+	Queue   []*Job
+	Running []*Job
+	counts  map[int]int // For each group, this is the number of its queued and running jobs.
+	lastID  uint64
+	Exit    int // of the script that failed in the job that ended last
+}
+
+type Job struct {
+	ID          uint64
+	Kind        model.JobKind
+	Groups      []int
+	Failover    bool
+	Direct      bool
+	Waited      bool // for the quorum
+	From        int  // Restart: the first resource, and the monitor that wants it
+	Monitor     int
+	Done        func(failed []int)
+	StillWanted func() bool              // nil, or asked when its turn comes: false drops the groups
+	Admit       func(groups []int) []int // nil, or called when its turn comes: it returns the groups whose scripts may run
+	Empty       []int                    // Release: groups that do not run; their scripts are called all the same
+	Delays      []int                    // Later jobs of these groups wait for this one too.
+	Alone       bool                     // No other job runs beside this one.
+	Start       []int                    // Adapt: these resources of the group are started.
+}
+
+func (j *Queue) Idle() bool { return len(j.Running) == 0 && len(j.Queue) == 0 }
+
+// Releasing: something is being stopped, or will be.
+func (j *Queue) Releasing() bool { return len(j.Releases()) > 0 }
+
+// Releases is the groups that are being stopped, or will be.
+func (j *Queue) Releases() (groups []int) {
+	for _, q := range slices.Concat(j.Running, j.Queue) {
+		if q.Kind == model.Release {
+			groups = append(groups, q.Groups...)
+		}
+	}
+	return groups
+}
+
+// ForgetStarts lets starts that have not begun leave out groups that belong to another node by now.
+func (tb *Table) ForgetStarts(groups []int) {
+	j := &tb.Jobs
+	tb.cancelDeferred(groups)
+	for _, q := range j.Queue {
+		if q.Kind == model.Acquire {
+			j.count(q, -1)
+			q.Groups = slices.DeleteFunc(slices.Clone(q.Groups), func(g int) bool { return slices.Contains(groups, g) })
+			j.count(q, 1)
+		}
+	}
+}
+
+// Progress records the progress of a running job.
+func (tb *Table) Progress(g int, state model.GroupState) {
+	if g >= 0 && g < len(tb.Here) && len(tb.Jobs.Running) > 0 {
+		tb.Here[g].SetState(state)
+	}
+}
+
+// Enqueue asks for a job; done is called in the Step in which it ended.
+func (tb *Table) Enqueue(kind model.JobKind, groups []int, taking bool, done func(failed []int)) *Job {
+	switch {
+	case kind == model.Release:
+		tb.cancelDeferred(groups)
+	case tb.life.Withdrawn != "":
+		groups = nil // A withdrawn machine does not restart, restore or adapt anything either.
+	}
+	tb.Jobs.lastID++
+	j := &Job{ID: tb.Jobs.lastID, Kind: kind, Groups: groups, Failover: taking, Done: done}
+	if kind == model.Release {
+		j.Admit = tb.spareRepairs
+	}
+	tb.Jobs.Queue = append(tb.Jobs.Queue, j)
+	tb.Jobs.count(j, 1)
+	return j
+}
+
+// Has reports whether one of the groups is in a running job.
+func (j *Queue) Has(groups []int) bool {
+	return slices.ContainsFunc(groups, func(g int) bool { return j.Of(g) != nil })
+}
+
+// Waits: its turn has not come.
+func (j *Queue) Waits(one *Job) bool {
+	for _, q := range j.Queue {
+		if q == one {
+			return true
+		}
+	}
+	return false
+}
+
+// Skip ends a job that would have begun in maintenance. What runs cannot be given up.
+func (tb *Table) Skip(j *Job) {
+	var stay []int
+	for _, g := range j.Groups {
+		if j.Kind == model.Release && tb.Here[g].State != model.GroupStopped {
+			stay = append(stay, g)
+		}
+	}
+	j.Done(stay)
+}
+
+func (j *Queue) count(q *Job, delta int) {
+	for _, g := range q.Groups {
+		j.counts[g] += delta
+	}
+}
+
+func (j *Queue) Begin(q *Job) {
+	j.Running = append(j.Running, q)
+	j.count(q, 1)
+}
+
+// End does nothing if the job does not run.
+func (j *Queue) End(q *Job) {
+	if i := slices.Index(j.Running, q); i >= 0 {
+		j.Running = slices.Delete(j.Running, i, i+1)
+		j.count(q, -1)
+	}
+}
+
+// WithID returns a running job, or nil.
+func (j *Queue) WithID(id uint64) *Job {
+	if i := slices.IndexFunc(j.Running, func(q *Job) bool { return q.ID == id }); i >= 0 {
+		return j.Running[i]
+	}
+	return nil
+}
+
+// Pending reports whether group g has a queued or running job.
+func (j *Queue) Pending(g int) bool { return j.counts[g] > 0 }
+
+// Of returns the running job of group g, or nil.
+func (j *Queue) Of(g int) *Job {
+	if !j.Pending(g) {
+		return nil
+	}
+	for _, q := range j.Running {
+		// A job's groups are usually sorted, so the quick search comes first.
+		if _, found := slices.BinarySearch(q.Groups, g); found || slices.Contains(q.Groups, g) {
+			return q
+		}
+	}
+	return nil
+}
+
+// DropQueued discards all jobs that have not begun.
+func (tb *Table) DropQueued() {
+	for _, j := range tb.Jobs.Queue {
+		tb.Jobs.count(j, -1)
+	}
+	tb.Jobs.Queue = nil
+}

@@ -1,0 +1,164 @@
+// Package links tracks on which links each node is heard, and which ping nodes answer. A dead link never makes a node dead.
+package links
+
+import (
+	"net/netip"
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/ipfail"
+	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+// Outlet is what this package can request of the node.
+type Outlet interface {
+	Deliver(m *message.Message)
+	RememberPeerAddrs(list []netip.Addr)
+	StatusChanged(m *message.Message)
+}
+
+// Monitor marks links and ping nodes as up or down.
+type Monitor struct {
+	Sender netip.Addr // the sender of the packet that is handled, if its medium knows it
+
+	cfg        *settings.Config
+	clock      *model.Clock
+	log        *eventlog.Log
+	roster     *roster.Roster
+	carriers   *carrier.Tracker
+	ipfail     *ipfail.Client
+	linkHealth *linkhealth.Tracker
+	out        Outlet
+}
+
+// New returns the initial state.
+func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, roster *roster.Roster, carriers *carrier.Tracker,
+	ipfail *ipfail.Client, linkHealth *linkhealth.Tracker, out Outlet) *Monitor {
+	for _, p := range slices.Concat(roster.Nodes, roster.Pings) {
+		for i := range p.Links {
+			p.Links[i].Health = linkHealth.Add(p.Name, p.Links[i].Name)
+		}
+	}
+	return &Monitor{cfg: cfg, clock: clock, log: log, roster: roster, carriers: carriers, ipfail: ipfail, linkHealth: linkHealth,
+		out: out}
+}
+
+// maxPeerAddrs bounds that list. The oldest address makes room.
+const maxPeerAddrs = 64
+
+// notePeerAddr lets a later incarnation recognize a peer whose packets it cannot decrypt.
+func (lm *Monitor) notePeerAddr(p *roster.Peer, addr netip.Addr) {
+	if known := lm.cfg.PeerAddrs; addr.IsValid() && p != lm.roster.Self && !p.Ping && p.Proved() && !slices.Contains(known, addr) {
+		lm.cfg.PeerAddrs = append(slices.Clone(known[max(0, len(known)+1-maxPeerAddrs):]), addr)
+		lm.out.RememberPeerAddrs(lm.cfg.PeerAddrs)
+	}
+}
+
+// changed is called when a link has gone up or down. A FAULTY link does so without a log line and without ipfail.
+func (lm *Monitor) changed(p *roster.Peer, l *roster.Link) {
+	word, quiet := "dead", l.Health.Faulty() && p.Alive()
+	member := !p.Ping && p != lm.roster.Self
+	if l.Up {
+		word = "up"
+		l.Health.CameUp(lm.clock.Now)
+	} else if member && p.HeardBeside(l, lm.roster.LinkTimeout(p)/2) {
+		lm.linkHealth.Failed(l.Health)
+	}
+	if !quiet {
+		lm.log.Infof("Link %s:%s %s.", p.Name, l.Name, word)
+	}
+	lm.deliver(p, l)
+	if member && !l.Up && !l.Health.Faulty() {
+		lm.ipfail.LinkDied(p.Name, l.Name)
+	}
+}
+
+// Heard stamps the link a packet came in on.
+func (lm *Monitor) Heard(p *roster.Peer, name string) {
+	l := p.Link(name)
+	if l == nil {
+		return
+	}
+	l.Last, l.From = lm.clock.Now, lm.Sender.WithZone("").Unmap()
+	lm.notePeerAddr(p, l.From)
+	if !l.Up {
+		l.Up = true
+		lm.changed(p, l)
+	}
+}
+
+func (lm *Monitor) Down(p *roster.Peer, l *roster.Link) {
+	l.Up = false
+	lm.changed(p, l)
+}
+
+func (lm *Monitor) deliver(p *roster.Peer, l *roster.Link) {
+	st := "dead"
+	if l.Up {
+		st = "up"
+	}
+	lm.out.Deliver(message.New("t", "ifstat", "node", p.Name, "ifname", l.Name, "st", st))
+}
+
+func (lm *Monitor) Expire(p *roster.Peer) {
+	for i := range p.Links {
+		l := &p.Links[i]
+		if l.Up && lm.clock.Due(lm.roster.LinkDeadline(p, l)) {
+			lm.Down(p, l)
+		}
+	}
+	for i := range p.Links {
+		if l := &p.Links[i]; l.Up {
+			lm.linkHealth.StillUp(l.Health)
+		}
+	}
+}
+
+// PingReply: an echo came back with a status that we signed in the name of the ping
+// node (heartbeat-wire 12.3). It counts only on the ping node's own link.
+func (lm *Monitor) PingReply(p *roster.Peer, linkName, t string, m *message.Message) {
+	if t != "NS_st" || m.Get("st") != "ping" || linkName != p.Name {
+		lm.log.Counters["dropped: false ping reply"]++
+		return
+	}
+	p.Apply(member.Heard)
+	p.LastStatus = lm.clock.Now
+	if p.Status != model.StatusPing {
+		p.Status = model.StatusPing
+		lm.log.Infof("Status update for node %s: status %s", p.Name, p.Status)
+		m := message.New("t", "status", "st", "ping", "src", p.Name, "info", m.Get("info"))
+		lm.out.StatusChanged(m)
+		lm.Heard(p, p.Name)
+		lm.ipfail.SendCount()
+		return
+	}
+	lm.Heard(p, p.Name)
+}
+
+func (lm *Monitor) PingDead(p *roster.Peer) {
+	lm.log.Warnf("node %s: is dead", p.Name)
+	p.Status = model.StatusDead
+	for i := range p.Links {
+		if p.Links[i].Up {
+			lm.Down(p, &p.Links[i])
+		}
+	}
+	info := lm.cfg.Ping[p.Index-len(lm.roster.Nodes)].Kind
+	m := message.New("t", "status", "st", "dead", "src", p.Name, "seq", "1", "info", info, "ts", model.Hex(uint64(lm.clock.Now.Unix())))
+	lm.out.StatusChanged(m)
+	lm.ipfail.SendCount()
+}
+
+// HeardSelf: a broadcast comes back to its sender, which shows that the link works.
+func (lm *Monitor) HeardSelf(linkName string, m *message.Message) {
+	if g, err := transport.HexField(m, "hg"); err == nil && g == lm.cfg.Generation && !lm.carriers.LinkDown(linkName) {
+		lm.Heard(lm.roster.Self, linkName)
+	}
+}

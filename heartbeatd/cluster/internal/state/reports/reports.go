@@ -1,0 +1,180 @@
+// Package reports reads and writes the fields that heartbeatd adds to Heartbeat's messages: the state of each group, the
+// problems of the node, and digests of its files.
+//
+// Heartbeat itself reports only that a node holds a class, even if no group of it runs. The result of reading is in
+// roster.Report.
+package reports
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+// This file answers where a group runs, by the reports of the other nodes.
+
+// Policy is what this package needs of policy.Policy, which documents the methods.
+type Policy interface {
+	ReportsRunning(p *roster.Peer, g int) bool
+}
+
+// Exchange reads the reports of the peers.
+type Exchange struct {
+	LastSent string
+	RepeatAt time.Time // told again then, whether it has changed or not
+
+	cfg      *settings.Config
+	clock    *model.Clock
+	log      *eventlog.Log
+	life     *lifecycle.State
+	roster   *roster.Roster
+	groups   *groups.Table
+	holdings *holdings.Exchange
+	strays   *stray.Finder
+	policy   Policy
+}
+
+// New returns the initial state.
+func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
+	groups *groups.Table, holdings *holdings.Exchange, strays *stray.Finder, policy Policy) *Exchange {
+	return &Exchange{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, holdings: holdings,
+		strays: strays, policy: policy}
+}
+
+const (
+	FieldRuns     = "hbd_runs" // a letter for each group, in the order of haresources
+	FieldTroubles = "hbd_ails" // what is wrong there with what runs
+	FieldSame     = "hbd_same" // what must be equal (agree.go)
+
+	Interval = 5 * time.Second
+)
+
+// StoppedElsewhere: every other node is dead and recovered, or has read the same haresources and
+// says that it does not run group g. A real node never says so.
+func (x *Exchange) StoppedElsewhere(g int) bool {
+	for _, p := range x.roster.Others {
+		switch {
+		case p.RunsNothing():
+		case p.Report.Runs == "", x.roster.StateOn(p, g) != model.GroupStopped && x.roster.StateOn(p, g) != model.GroupFailed:
+			return false
+		}
+	}
+	return true
+}
+
+// Read stores the fields of a status or a resource report, and reports whether they are the newest of p.
+func (x *Exchange) Read(p *roster.Peer, m *message.Message) bool {
+	p.ReceiveStopped(m)
+	if p.Report.Due.IsZero() || p.Status != model.StatusActive {
+		p.Report.Due = x.clock.Now.Add(2 * Interval)
+	}
+	runs, same := m.Get(FieldRuns), m.Get(FieldSame)
+	if p == x.roster.Self || !p.Proved() || runs == "" && same == "" {
+		return false
+	}
+	seq, _ := transport.HexField(m, "seq")
+	if seq < p.Report.Seq {
+		return false
+	}
+	pic := &p.Report
+	pic.Seq, pic.At, pic.Runs, pic.RunsAny = seq, x.clock.Now, runs, model.AnyRuns(runs)
+	pic.Troubles = readTroubles(m.Get(FieldTroubles))
+	pic.Backups, pic.Proofs = m.Get(FieldBackups), m.Get(FieldProofs)
+	pic.Absent = strings.Fields(m.Get(FieldAbsent))
+	readKinds(m.Get(FieldKinds), pic.Troubles)
+	readParts(m.Get(FieldParts), pic.Troubles)
+	pic.SendsAlerts = slices.Contains(strings.Fields(same), settings.SameAlerts)
+	pic.PerGroup = slices.Contains(strings.Fields(same), SamePerGroup)
+	x.compare(p, same)
+	if len(runs) != len(x.cfg.Groups) || pic.Differs(settings.SameResources) {
+		pic.Runs, pic.Proofs = "", ""
+	}
+	pic.Keys, pic.Unchecked = readFingerprints(same), strings.Contains(same, sameUnchecked)
+	pic.OpenEdit = strings.Contains(same, holdings.Open)
+	x.holdings.Compared(p.Index, same, !pic.Differs(settings.SameResources))
+	x.NoteServes(p)
+	return true
+}
+
+// FieldAbsent has GROUP.RESOURCE for each absent resource, as indices.
+const FieldAbsent = "hbd_absent"
+
+const FieldBackups = "hbd_backups"
+
+// NoteServes remembers when p began and stopped to serve.
+func (x *Exchange) NoteServes(p *roster.Peer) {
+	serves := x.Serves(p)
+	if p.Serves && !serves {
+		p.StoppedAt = x.clock.Now
+	} else if !p.Serves && serves {
+		p.BeganAt = x.clock.Now
+	}
+	p.Serves = serves
+}
+
+// Serves: groups run on p, or something of them may, by its own word.
+func (x *Exchange) Serves(p *roster.Peer) bool {
+	runs := p.Report.Runs
+	if p == x.roster.Self {
+		runs = x.groups.Letters()
+	}
+	return strings.Trim(runs, model.IdleLetters) != ""
+}
+
+// ActivePeer returns another node that runs group g, or nil.
+func (x *Exchange) ActivePeer(g int) *roster.Peer {
+	for _, p := range x.roster.Others {
+		if x.StateOn(p, g) == model.GroupRunning {
+			return p
+		}
+	}
+	return nil
+}
+
+// StateOn returns the state of group g on another node. It is GroupStopped if that node is dead, unless the node has
+// reported since: after a partition its report may arrive before its status.
+func (x *Exchange) StateOn(p *roster.Peer, g int) model.GroupState {
+	switch {
+	case p == x.roster.Self || !p.Alive() && !p.Report.At.After(p.LastStatus.Add(x.roster.LinkTimeout(p))):
+		return model.GroupStopped
+	case p.Report.Runs != "":
+		return x.roster.StateOn(p, g)
+	}
+	if x.policy.ReportsRunning(p, g) {
+		return model.GroupRunning
+	}
+	return model.GroupStopped
+}
+
+// LeftBy returns the resources that p runs as its daemon stops in maintenance mode.
+func (x *Exchange) LeftBy(p *roster.Peer) []string {
+	ids, list := []string{}, x.holdings.Of(p.Index)
+	for _, id := range slices.Sorted(maps.Keys(list)) {
+		if list[id].Active() {
+			ids = append(ids, id)
+		}
+	}
+	for g := range x.groups.Here {
+		if list == nil && x.roster.MayRunOn(p, g) {
+			ids = append(ids, x.cfg.Groups[g].IDs...)
+		}
+	}
+	return slices.DeleteFunc(ids, func(id string) bool { return id == "" })
+}
+
+// SamePerGroup is the word in fieldSame by which a node announces Config.PerGroup.
+const SamePerGroup = "failover=per-group"
+
+const FieldProofs = "hbd_proofs"

@@ -1,0 +1,109 @@
+package roster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+)
+
+// GroupClaims is what a peer said of each group.
+type GroupClaims struct {
+	Held, Took, Away, Failed, Claims []bool
+	Others                           []bool    // it has the group in its haresources, and does not hold it
+	Offers                           []string  // to which node the group is reserved
+	FencedAt                         time.Time // another node said that it was reset, before we saw it die
+}
+
+// Claims is what a peer has reported about its resources. The policy reads the reports, and decides how much of
+// them stays valid when the peer's state changes.
+type Claims struct {
+	Known    bool // The current incarnation has sent a report, and no partition has ended since.
+	Stable   bool // The peer has said that none of its resources are in transition.
+	Holds    model.Class
+	Took     model.Class // A heartbeatd peer holds these classes because it has declared this node dead.
+	Failed   []string    // These are the keys of the groups that a heartbeatd peer could not start.
+	MayHold  bool        // The peer may run something although it reports nothing, because it is releasing it.
+	EverHeld bool
+	Groups   GroupClaims
+}
+
+// Report is what a node of ours told.
+type Report struct {
+	Due time.Time // A peer that has sent no report by this time runs a release without reports.
+
+	Seq           uint64          // of the message that had it
+	At            time.Time       // when that came
+	Runs          string          // "": its haresources is another one, the letters mean nothing here
+	Troubles      []model.Trouble // without a node
+	Differences   []Difference
+	Maintenance   maintenance.Mode
+	SendsAlerts   bool // people are told of changes there
+	DelaysFencing bool // it has a FenceDelay
+
+	PerGroup     bool // it has Config.PerGroup
+	PlacesGroups bool // its last report lists single groups
+
+	Keys        []string // These are the fingerprints of its keys, or nil if it does not report them.
+	Absent      []string // These are the words of fieldAbsent.
+	RunsAny     bool     // It runs a group of its own haresources.
+	OpenEdit    bool     // It may run resources that belong to none of its lines.
+	Unchecked   bool     // It has not yet checked whether it could serve.
+	LeftRunning []string // These resources kept running when its daemon was stopped in maintenance mode.
+
+	NoSettings bool // it tells nothing of its haext.cf
+
+	Backups string
+	Proofs  string
+}
+
+// Difference is a word of another node's field that does not fit this node.
+type Difference struct{ Name, Value string }
+
+// These fields list groups by their token. They are in every status and report unless they are empty, so a node knows
+// them before it can start anything.
+const (
+	FieldStopped = "hbd_stopped"
+	FieldParked  = "hbd_parked"
+)
+
+// StoppedReport has the two fields of a peer. It outlives a reload of that peer.
+type StoppedReport struct {
+	generation, seq uint64
+	Lines, Parked   []string
+}
+
+// Forget discards everything that the peer has reported.
+func (r *Claims) Forget() { *r = Claims{} }
+
+// HoldsNothing reports whether the peer neither holds a class nor may still be releasing one.
+func (r *Claims) HoldsNothing() bool { return r.Holds == model.HoldNone && !r.MayHold }
+
+func (p *Report) AbsentOf(g int, group *model.Group) (words []string) {
+	for r, word := range group.Resources {
+		if p.Runs != "" && len(p.Absent) > 0 && slices.Contains(p.Absent, fmt.Sprintf("%d.%d", g, r)) {
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+func (p *Report) Differs(name string) bool {
+	return slices.ContainsFunc(p.Differences, func(d Difference) bool { return d.Name == name })
+}
+
+// File names the place of a difference.
+func (d Difference) File() string {
+	switch d.Name {
+	case settings.SameResources:
+		return "haresources"
+	case settings.SameNodes:
+		return "the list of nodes in ha.cf"
+	case settings.SameSettings:
+		return "haext.cf"
+	}
+	return d.Name + " in ha.cf"
+}

@@ -1,0 +1,248 @@
+// Package roster knows the nodes: the status of each, what it has last reported, and when its silence makes it dead.
+//
+// Dead means only that no heartbeat arrives. Such a node may still run groups until Peer.RunsNothing is true; package
+// failover leads from the one to the other.
+package roster
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+// Roster has the nodes of the cluster.
+type Roster struct {
+	Self            *Peer
+	Nodes           []*Peer // normal nodes in the order of ha.cf, self included
+	Others          []*Peer // and without
+	Pings           []*Peer
+	ByName          map[string]*Peer
+	KeepaliveAt     time.Time // The next heartbeat is sent at this time.
+	StartupEnd      time.Time // The deadtime that is raised after a start drops at this time. It is zero afterwards.
+	NoNetworkAt     time.Time // This is the last time without a network before communication was up.
+	AnnouncesReload bool
+
+	cfg   *settings.Config
+	clock *model.Clock
+	log   *eventlog.Log
+	life  *lifecycle.State
+}
+
+// New returns a roster in which no peer has been heard. generations has those that an earlier incarnation has stored.
+func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, endpoint *transport.Endpoint, generations map[string]uint64) *Roster {
+	r := &Roster{ByName: map[string]*Peer{}, cfg: cfg, clock: clock, log: log, life: life}
+	for i, name := range cfg.Nodes {
+		p := &Peer{Name: name, Index: i, Peer: endpoint.NewPeer(name, generations[name])}
+		for _, l := range cfg.Links {
+			p.Links = append(p.Links, Link{Name: l})
+		}
+		r.Nodes = append(r.Nodes, p)
+		r.ByName[name] = p
+		if name == cfg.Node {
+			r.Self = p
+			p.UUID, p.HasUUID, p.Heartbeatd = cfg.UUID, true, true
+			p.SetGeneration(cfg.Generation)
+			p.Prove()
+		} else {
+			r.Others = append(r.Others, p)
+		}
+	}
+	if r.Self == nil {
+		panic("cluster: own node is not among the nodes")
+	}
+	for i, g := range cfg.Ping {
+		p := &Peer{Name: g.Name, Index: len(cfg.Nodes) + i, Peer: endpoint.NewPeer(g.Name, 0)}
+		p.Ping, p.Status = true, model.StatusDead
+		p.Links = []Link{{Name: g.Name}}
+		r.Pings = append(r.Pings, p)
+		r.ByName[g.Name] = p
+	}
+	return r
+}
+
+// fenceValidity is how long a reset tells that a node does nothing. It may boot behind the same
+// broken links, where we do not hear it, and have its drbd connected and lost again; hardly a machine
+// does that sooner. A promotion that is tried again and again should not reset it each time.
+const fenceValidity = 10 * time.Second
+
+// JustFenced: p is dead, was reset since, and cannot have booted since.
+func (r *Roster) JustFenced(p *Peer) bool {
+	return p.DeclaredDead() && p.FencedHere() && r.clock.Now.Sub(p.Fencing.FencedAt) < fenceValidity
+}
+
+// OtherNode returns the node with this name, or nil if that is this node, a ping node or no member at all.
+func (r *Roster) OtherNode(name string) *Peer {
+	if p := r.ByName[name]; p != nil && p != r.Self && !p.Ping {
+		return p
+	}
+	return nil
+}
+
+// StateOn is what p told of a group; GroupStopped also stands for nothing.
+func (r *Roster) StateOn(p *Peer, i int) model.GroupState {
+	if runs := p.Report.Runs; runs != "" {
+		return model.GroupState(max(strings.IndexByte(model.GroupLetters, runs[i]), 0))
+	}
+	// An earlier release tells only what failed, and so does one with another haresources.
+	if slices.Contains(p.Claims.Failed, r.cfg.Groups[i].Key) || i < len(p.Claims.Groups.Failed) && p.Claims.Groups.Failed[i] {
+		return model.GroupFailed
+	}
+	return model.GroupStopped
+}
+
+// ClassAt is what group g is to p: local or foreign.
+func (r *Roster) ClassAt(p *Peer, g int) model.Class {
+	if r.cfg.Groups[g].Home == p.Name {
+		return model.HoldLocal
+	}
+	return model.HoldForeign
+}
+
+// AcceptReport remembers the number of the newest resource report: reports are
+// absolute, so one that arrives behind a newer one says nothing any more.
+func (r *Roster) AcceptReport(p *Peer, m *message.Message) bool {
+	seq, err := transport.HexField(m, "seq")
+	if err != nil || seq < p.ReportSeq && !r.cfg.Mutated(mutation.BelieveOldNumbers) {
+		return false
+	}
+	p.ReportSeq = seq
+	return true
+}
+
+func IndexOf(p *Peer) (node int, ok bool) {
+	if p == nil {
+		return 0, false
+	}
+	return p.Index, true
+}
+
+// Other is the other one of two nodes; nil: there is none.
+func (r *Roster) Other() *Peer {
+	if len(r.Others) == 0 {
+		return nil
+	}
+	return r.Others[0]
+}
+
+func (r *Roster) PingNodesUp() (alive int) {
+	for _, p := range r.Pings {
+		if p.Status == model.StatusPing {
+			alive++
+		}
+	}
+	return alive
+}
+
+// MayHaveReturned: p was left running, and has not proved itself to this run: the word may be of an earlier one. It may have been
+// started since, have reset this node and taken everything, and be behind a cut now. Who has fencing does not want to find that
+// out by starting a group.
+func (r *Roster) MayHaveReturned(p *Peer) bool { return r.cfg.Fencing && p.Unmanaged() && !p.Proved() }
+
+func (r *Roster) MaintenanceText(p *Peer) string {
+	m := p.Report.Maintenance
+	if p == r.Self {
+		m = r.life.Maintenance
+	}
+	return m.Describe(p.Name)
+}
+
+// WithoutMaintenance is the living nodes that do not tell whether they are in maintenance: Heartbeat 3.0.6, or an earlier release.
+func (r *Roster) WithoutMaintenance() (names []string) {
+	for _, p := range r.Others {
+		if p.Alive() && !p.KnowsMaintenance {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// MayRunOn: p may run group g, as far as it told.
+func (r *Roster) MayRunOn(p *Peer, g int) bool {
+	s := r.StateOn(p, g)
+	return p.Report.Runs == "" || s != model.GroupStopped && s != model.GroupFailed
+}
+
+// Allowed: p may have group i at all.
+func (r *Roster) Allowed(p *Peer, i int) bool {
+	g := &r.cfg.Groups[i]
+	return !g.Only || p.Name == g.Home || slices.Contains(g.Prefer, p.Name) || r.cfg.Mutated(mutation.Anywhere)
+}
+
+// TooEarly reports whether a message must be ignored because the peer has not answered the challenge.
+// A message that the peer sends only once is held until it has answered.
+func (r *Roster) TooEarly(p *Peer, t string, m *message.Message) bool {
+	if p.Proved() {
+		return false
+	}
+	switch t {
+	case "status", "reqnodes", "repnodes", "query-cstatus", "respond-cstatus", "hbd_claim":
+		return false
+	case "starting", "shutdone", "ip-request", notify.TypeTold:
+		p.Hold(m)
+	}
+	r.log.Counters["held back: its sender has not answered yet"]++
+	return true
+}
+
+// Sender finds the member by uuid, then by name exactly.
+func (r *Roster) Sender(m *message.Message, src string) *Peer {
+	if u := m.Bin("srcuuid"); len(u) == 16 {
+		for _, p := range r.Nodes {
+			if p.HasUUID && bytes.Equal(p.UUID[:], u) {
+				if p.Name == src || strings.EqualFold(p.Name, src) {
+					return p
+				}
+			}
+		}
+	}
+	p := r.ByName[src]
+	if p == nil {
+		p = r.ByName[strings.ToLower(src)] // seen from real peers; ours are lower case
+	}
+	if p != nil && !p.Ping {
+		if u := m.Bin("srcuuid"); len(u) == 16 && p.HasUUID && !bytes.Equal(p.UUID[:], u) {
+			if p == r.Self {
+				r.log.Rarely("dropped: our name from another machine", "twin", model.Error,
+					"another machine uses the node name %s: every node needs a unique name", src)
+				return nil
+			}
+			r.log.Infof("node %s changed its uuid to %x", p.Name, u)
+			p.HasUUID = false
+		}
+		return p
+	}
+	return nil
+}
+
+func (r *Roster) LearnUUID(p *Peer, u []byte) {
+	if len(u) == 16 {
+		copy(p.UUID[:], u)
+		p.HasUUID = true
+	}
+}
+
+func Names(ps []*Peer) string {
+	var s []string
+	for _, p := range ps {
+		s = append(s, p.Name)
+	}
+	return strings.Join(s, " ")
+}
+
+// Partner returns the peer in a cluster of two nodes with a witness, and nil in any other cluster.
+func (r *Roster) Partner() *Peer {
+	if r.cfg.Quorum.Witness == "" || len(r.Nodes) != 2 {
+		return nil
+	}
+	return r.Other()
+}

@@ -1,0 +1,49 @@
+package roster
+
+import (
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+)
+
+// reportTimeout is how long the new run may take to say what it holds.
+const reportTimeout = 30 * time.Second
+
+// UncleanRestart records what an earlier incarnation of a peer may have left running without the current one knowing it.
+type UncleanRestart struct {
+	Classes model.Class // These are seen from the peer. HoldNone means that there is no doubt.
+	Gen     uint64      // This is the last incarnation that may have left them.
+	Until   time.Time   // The current incarnation must have reported them by this time.
+}
+
+// NoteRestart records what the incarnation of p that has just ended may have left running.
+func (p *Peer) NoteRestart(now time.Time) {
+	lost, gen := leftRunningBy(p)
+	p.Unclean = UncleanRestart{Classes: lost, Gen: gen}
+	if lost != model.HoldNone {
+		p.Unclean.Until = now.Add(reportTimeout)
+	}
+}
+
+// leftRunningBy is what the run of p that has just ended may have left running, in p's own words.
+func leftRunningBy(p *Peer) (cl model.Class, gen uint64) {
+	r := &p.Claims
+	cl, gen = p.Unclean.Classes, p.Unclean.Gen
+	if p.RunsNothing() {
+		return model.HoldNone, 0
+	}
+	if p.Previous.Heartbeatd && p.Heartbeatd {
+		return cl, gen
+	}
+	ended := r.Holds
+	switch {
+	case p.Status == model.StatusDead, !r.Known && p.Status == model.StatusActive:
+		ended = model.HoldAll // it may have taken over what it believed lost; or it never told
+	case ended == model.HoldNone && r.MayHold && cl == model.HoldNone:
+		ended = model.HoldAll // it was releasing
+	}
+	if ended != model.HoldNone {
+		cl, gen = cl|ended, p.Previous.Gen
+	}
+	return cl, gen
+}

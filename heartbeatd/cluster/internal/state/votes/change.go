@@ -1,0 +1,75 @@
+package votes
+
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/quorum"
+)
+
+// This file takes changed lines no_quorum and witness of haext.cf (haext 2.2). The others wait for a lost node by what it
+// told them, and ask the same witness. So the old lines hold until all nodes hear each other; meanwhile this node tells what
+// is true of both.
+
+const PendingText = "the changed no_quorum and witness settings of haext.cf take effect when all nodes are in contact; until then the old settings apply"
+
+// promise is what the others may rely on if this node is lost now: it stops everything, and in which time.
+func (vt *Tally) promise() settings.Quorum {
+	q := vt.cfg.Quorum
+	shortest := q.Time
+	if next := vt.cfg.NextQuorum; next != nil {
+		q.Time, shortest = max(q.Time, next.Time), min(q.Time, next.Time)
+		if next.Policy != quorum.Stop {
+			q.Policy = quorum.Freeze
+		}
+	}
+	q.Time += arbiter.WatchdogWait(vt.cfg.FixedWatchdog, shortest) + vt.announcedExtension()
+	return q
+}
+
+// LeavesWitness: another one is to be asked. Two witnesses have two votes: nobody may ask for one before both nodes have
+// the same again.
+func (vt *Tally) LeavesWitness() bool {
+	next, is := vt.cfg.NextQuorum, vt.cfg.Quorum.Witness
+	return next != nil && is != "" && next.Witness != "" && next.Witness != is
+}
+
+// allHear: all nodes hear each other, and know what this run has promised.
+func (vt *Tally) allHear() bool {
+	return !slices.ContainsFunc(vt.roster.Others, func(p *roster.Peer) bool {
+		if vt.Configured() && !vt.Of(p).unsupported {
+			return !vt.InContact(p) || vt.Of(p).Confirmed.IsZero()
+		}
+		return !p.Stays() || !p.Proved()
+	})
+}
+
+func (vt *Tally) ApplyChange() {
+	next := vt.cfg.NextQuorum
+	if next == nil {
+		return
+	}
+	if !vt.cfg.Mutated(mutation.TakeLinesAtOnce) {
+		if !vt.life.Joined || vt.life.Stopping() || vt.witness.Writing() || !vt.allHear() {
+			if !vt.pendingLogged && vt.clock.Due(vt.clock.Started.Add(vt.cfg.Deadtime)) {
+				vt.pendingLogged = true
+				vt.log.Warnf("%s", PendingText)
+			}
+			return
+		}
+		if p := vt.roster.Partner(); vt.LeavesWitness() && vt.Enforced() && (vt.witness.State().Level != quorum.Nobody || vt.Of(p).State.Level != quorum.Nobody) {
+			return
+		}
+	}
+	if !vt.Configured() {
+		vt.stopTimeFrom = vt.clock.Now
+	}
+	vt.witness.Use(next.Witness, next.Poll)
+	vt.cfg.Quorum, vt.cfg.NextQuorum = *next, nil
+	vt.log.Infof("the changed no_quorum and witness settings of haext.cf are now in effect: no_quorum %s", next.Policy)
+	vt.out.QuorumTaken()
+	vt.out.SendStatus()
+}

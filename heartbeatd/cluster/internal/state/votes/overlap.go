@@ -1,0 +1,125 @@
+package votes
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/quorum"
+)
+
+// This file handles a node that still runs groups after its peer has won the vote and started them (arbiter.Overlap).
+// Neither node confirms the other's heartbeats then. So a loser with an older release reaches its deadline, and a winner
+// with an older release sees no second owner to which it could give way.
+
+// OverlapEvidence returns the evidence in case that p runs a group of this node.
+func (vt *Tally) OverlapEvidence(p *roster.Peer) arbiter.Overlap {
+	enforced := vt.roster.Partner() == p && vt.cfg.Quorum.Policy == quorum.Stop && vt.Enforced() && vt.Of(p).Known && !vt.cfg.Mutated(mutation.TrustTheClock)
+	// Maintenance mode exempts a node only if its peer has learned of it before they lost contact.
+	own, peers := vt.life.InMaintenance() && (vt.witness.State().Takes() || !vt.MustStop()), p.InMaintenance() && (!p.DeclaredDead() || vt.Of(p).Overlap.keptWhenLost)
+	return arbiter.Overlap{
+		State: vt.witness.State(), Peer: vt.Of(p).State, Forced: vt.Of(p).Overlap.forced,
+		Exempt: !enforced || own || peers,
+	}
+}
+
+// OutvotedBy reports whether p has won the vote, and is starting or running a group that still runs here.
+func (vt *Tally) OutvotedBy(p *roster.Peer) bool {
+	return vt.OverlapEvidence(p).Decide() == arbiter.Outvoted && vt.receivesFrom(p) && vt.overlaps(p, p.Report.Runs, p.Report.Seq)
+}
+
+// Outvotes reports whether p has lost the vote, and may still run a group that this node has taken over.
+func (vt *Tally) Outvotes(p *roster.Peer) bool {
+	switch {
+	case vt.OverlapEvidence(p).Decide() != arbiter.Outvotes:
+		return false
+	case !p.DeclaredDead():
+		return vt.overlaps(p, p.Report.Runs, p.Report.Seq)
+	case p.Report.Runs == "": // Its haresources differs, so any of its groups may have a resource of ours.
+		return p.Report.RunsAny && p.RunsNothing() && vt.groups.RunsSomething()
+	}
+	for g := range vt.groups.Here {
+		if vt.groups.RunsHere(g) && vt.roster.StateOn(p, g).Runs() {
+			return true
+		}
+	}
+	return false
+}
+
+// NeedsVote reports whether this node must stay alone, because p may run one of its groups. After both nodes have returned
+// to the state both, nothing would show which of them had won.
+func (vt *Tally) NeedsVote(p *roster.Peer) bool {
+	if vt.OverlapEvidence(p).Decide() != arbiter.Outvotes {
+		return false
+	}
+	failed := vt.policy.FailedClaims()
+	if !vt.groups.RunsSomething() && len(failed) == 0 {
+		return false
+	}
+	contested := slices.ContainsFunc(failed, func(g int) bool { return vt.roster.StateOn(p, g).Runs() })
+	sendsNone := p.Report.Seq == 0 && vt.clock.Due(p.Report.Due)
+	return contested || vt.Outvotes(p) || p.Report.Seq <= vt.Of(p).Overlap.StartedAfter && !sendsNone
+}
+
+// overlaps reports whether message seq of p, whose fieldRuns is runs, shows p starting or running a group that runs here.
+func (vt *Tally) overlaps(p *roster.Peer, runs string, seq uint64) bool {
+	if len(runs) != len(vt.groups.Here) || seq <= vt.Of(p).Overlap.StartedAfter {
+		return false
+	}
+	for g := range len(runs) {
+		if (runs[g] == model.GroupLetters[model.GroupStarting] || runs[g] == model.GroupLetters[model.GroupRunning]) && vt.groups.RunsHere(g) {
+			return true
+		}
+	}
+	return false
+}
+
+// notifyOutvoted sends a status with the states of the groups, which most statuses lack.
+func (vt *Tally) notifyOutvoted(p *roster.Peer) {
+	vt.log.Rarely("outvoted peer runs groups", "outvoted "+p.Name, model.Crit,
+		"%s has lost the vote but still runs groups, probably after a pause of that machine: %s keeps them, and %[1]s must reset itself", p.Name, vt.cfg.Node)
+	vt.reports.RepeatAt = time.Time{}
+	vt.out.SendStatusWith(vt.roster.AnnouncedDeadtime())
+}
+
+// DeferReport holds m back if it is a resource report that shows an overlap, and reports whether it has done so. Only a
+// status says whether p has won the vote, and an answer to the report would make a winner with an older release give way.
+func (vt *Tally) DeferReport(p *roster.Peer, t string, m *message.Message) bool {
+	if t != "resource" {
+		return false
+	}
+	ifWon := vt.OverlapEvidence(p)
+	ifWon.Peer = ifWon.Peer.Won()
+	if ifWon.Decide() != arbiter.Outvoted || !vt.overlaps(p, m.Get(reports.FieldRuns), model.SeqOf(m)) {
+		return false
+	}
+	if o := &vt.Of(p).Overlap; o.report == nil || model.SeqOf(m) > model.SeqOf(o.report) {
+		o.report = m
+	}
+	return true
+}
+
+// UpdateOverlap follows each status of p. It returns a deferred report that is to be handled now, or nil.
+func (vt *Tally) UpdateOverlap(p *roster.Peer) (due *message.Message) {
+	o := &vt.Of(p).Overlap
+	if vt.roster.Partner() != p {
+		return nil
+	}
+	if vt.witness.Agreed() {
+		o.forced = false
+	} else if vt.Of(p).Known && arbiter.BothContinued(vt.witness.State(), vt.Of(p).State) {
+		o.forced = true
+	}
+	if m := o.report; m != nil && p.StatusSeq > model.SeqOf(m) {
+		o.report = nil
+		if !vt.OutvotedBy(p) && !p.DeclaredDead() {
+			return m
+		}
+	}
+	return nil
+}

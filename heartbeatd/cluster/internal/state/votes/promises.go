@@ -1,0 +1,69 @@
+package votes
+
+import (
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/quorum"
+)
+
+// This file keeps over a restart what the other nodes said they would do when they are cut off (no_quorum). A node that
+// starts behind a cut would else wait for them by its own lines, and take what they go on with.
+
+// Promise is that of one node.
+type Promise struct {
+	Keeps  bool          `json:"keeps"`     // it stops nothing: no_quorum freeze, or maintenance
+	Within time.Duration `json:"within_ns"` // else everything, in this time
+}
+
+// HasStopped: a lost node has stopped everything by now, since it had to.
+func (vt *Tally) HasStopped(p *roster.Peer) bool { return vt.clock.Due(vt.StoppedBy(p)) }
+
+// StoppedBy is when that is certain; zero: never.
+func (vt *Tally) StoppedBy(p *roster.Peer) time.Time {
+	switch {
+	case vt.Of(p).Off != arbiter.MayRun:
+		return vt.clock.Started
+	case vt.cfg.Quorum.Policy != quorum.Stop, vt.Of(p).keepsGroups:
+		return time.Time{}
+	case vt.cfg.Mutated(mutation.TakeAtOnce):
+		return vt.Of(p).LastContact.Add(vt.cfg.Deadtime)
+	}
+	from := vt.Of(p).LastContact
+	if from.Before(vt.clock.Started) {
+		from = vt.clock.Started
+	}
+	return from.Add(quorum.Waits(max(vt.Of(p).stopTime, vt.StopTime())))
+}
+
+func (vt *Tally) promiseOf(p *roster.Peer) Promise {
+	if vt.Of(p).Off != arbiter.MayRun {
+		return Promise{}
+	}
+	return Promise{vt.Of(p).keepsGroups, vt.Of(p).stopTime}
+}
+
+// RecallPromise restores what p has promised to an earlier incarnation.
+func (vt *Tally) RecallPromise(p *roster.Peer, promise Promise) {
+	vt.remembered[p.Index] = promise
+	vt.Of(p).keepsGroups, vt.Of(p).stopTime = promise.Keeps, promise.Within
+}
+
+// RememberPromises tells the daemon after a change.
+func (vt *Tally) RememberPromises() {
+	changed := false
+	for _, p := range vt.roster.Others {
+		changed = changed || vt.remembered[p.Index] != vt.promiseOf(p)
+		vt.remembered[p.Index] = vt.promiseOf(p)
+	}
+	if !changed || vt.cfg.Mutated(mutation.ForgetPromises) {
+		return
+	}
+	of := map[string]Promise{}
+	for _, p := range vt.roster.Others {
+		of[p.Name] = vt.remembered[p.Index]
+	}
+	vt.out.RememberPromises(of)
+}

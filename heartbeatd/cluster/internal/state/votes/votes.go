@@ -1,0 +1,310 @@
+// Package votes knows who hears whom, and from that whether this node has quorum and by when a lost peer has stopped
+// (no_quorum).
+//
+// A status counts as a sign of life only if its sender hears this node too. Each node promises to have stopped a fixed time
+// after its last heartbeat that was confirmed (stoptime.go). Its peers wait longer than that, from their last contact
+// (promises.go). If they did not, a takeover without fencing would overlap with the old owner. Package selfstop keeps the
+// promise, and package failover relies on it.
+package votes
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/statecount"
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
+	"example.org/classicha.git/heartbeatd/cluster/internal/witnessclient"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/quorum"
+)
+
+// This file collects the evidence about quorum (no_quorum of haext.cf) for package arbiter.
+
+// Policy is what this package needs of policy.Policy, which documents the methods.
+type Policy interface {
+	FailedClaims() []int
+}
+
+// Outlet is what this package can request of the node.
+type Outlet interface {
+	DeclareDead(p *roster.Peer)
+	QuorumTaken()
+	RememberPromises(of map[string]Promise)
+	SendStatus()
+	SendStatusWith(dt time.Duration)
+}
+
+// Tally is what this node knows about quorum.
+type Tally struct {
+	Resumed       time.Time // The stop time began again at this time.
+	byPeer        []Peer
+	stopTimeFrom  time.Time // the last status that others got, in a run before this one
+	extension     stopExtension
+	remembered    []Promise // These are on disk.
+	pendingLogged bool      // it was said that changed lines of haext.cf wait
+
+	cfg       *settings.Config
+	clock     *model.Clock
+	log       *eventlog.Log
+	life      *lifecycle.State
+	roster    *roster.Roster
+	groups    *groups.Table
+	reports   *reports.Exchange
+	clones    *clone.Detector
+	counter   *statecount.Counter
+	transport *transport.Endpoint
+	witness   *witnessclient.Client
+	policy    Policy
+	out       Outlet
+}
+
+// New returns the initial state.
+func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
+	groups *groups.Table, reports *reports.Exchange, clones *clone.Detector, counter *statecount.Counter, transport *transport.Endpoint,
+	witness *witnessclient.Client, policy Policy, out Outlet) *Tally {
+	return &Tally{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, reports: reports,
+		clones: clones, counter: counter, transport: transport, witness: witness, policy: policy, out: out,
+		byPeer: make([]Peer, len(cfg.Nodes)+len(cfg.Ping)), remembered: make([]Promise, len(cfg.Nodes))}
+}
+
+// Peer is what a node of ours told about quorum.
+type Peer struct {
+	unsupported bool // it tells nothing: an earlier release, or Heartbeat
+	generation  uint64
+	since       time.Time // its first status in this run
+	LastStatus  time.Time // its newest status
+	seq         uint64    // number of the newest status that counted
+	hearsUs     bool
+
+	Confirmed   time.Time     // when we sent the last status that it counted
+	LastContact time.Time     // when its last status came that counted: also in an earlier run
+	stopTime    time.Duration // from sending one that was confirmed, it has stopped everything
+
+	Known          bool // mind is of the present
+	State          quorum.Mind
+	ReachesWitness bool   // it hears the witness
+	Witness        string // that is this one
+	keepsGroups    bool   // it stops nothing: no_quorum freeze, or maintenance
+	Joined         bool   // both took part together in this run of ours
+
+	DeadAt   time.Time               // noticed here
+	Failover arbiter.FailoverVerdict // This verdict was last acted on.
+	Off      arbiter.OffProof
+	Overlap  overlap
+}
+
+// mutual reports whether the peer's current incarnation has sent its quorum state and hears this node.
+func (v *Peer) mutual() bool { return v.Known && v.hearsUs }
+
+// Delayed corrects the time of a status that has arrived after since, while the daemon was suspended. The daemon dates it to
+// the start of the suspension, so the wait for the peer could end before the peer's stop time.
+func (v *Peer) Delayed(since, now time.Time) {
+	if v.LastContact.After(since) && v.LastContact.Equal(v.LastStatus) {
+		v.LastContact = now
+	}
+}
+
+// Enforced: no_quorum has a meaning here, and every other node that was heard knows it.
+func (vt *Tally) Enforced() bool { return vt.Configured() && !vt.PeerLacksSupport() }
+
+func (vt *Tally) Configured() bool {
+	return vt.cfg.Quorum.Policy != quorum.Ignore && !vt.cfg.NoResources && len(vt.roster.Nodes) > 1
+}
+
+// PeerLacksSupport: a node does not know these rules. It would neither stop nor wait for anybody.
+func (vt *Tally) PeerLacksSupport() bool {
+	for _, p := range vt.roster.Nodes {
+		if vt.Of(p).unsupported {
+			return true
+		}
+	}
+	return false
+}
+
+// Returning: a dead node has begun a new run, and had no time yet to tell that it hears this one. Until then it counts as lost.
+func (vt *Tally) Returning(p *roster.Peer) bool {
+	reportedFirst := p.DeclaredDead() && !vt.Of(p).DeadAt.IsZero() && vt.Of(p).since.After(vt.Of(p).DeadAt) // See hearResets.
+	accepted := (p.DeclaredGen != p.Generation() || reportedFirst) && vt.Of(p).generation == p.Generation()
+	return vt.Configured() && (accepted && vt.Fresh(vt.Of(p).since) || vt.Fresh(vt.clones.RebootedAt(p.Index)))
+}
+
+// InContact reports whether p and this node hear each other.
+func (vt *Tally) InContact(p *roster.Peer) bool { return p.Stays() && p.Proved() && vt.Of(p).mutual() }
+
+// Gone reports whether the peer is dead or has said goodbye.
+func (vt *Tally) Gone(p *roster.Peer) bool { return !vt.Of(p).DeadAt.IsZero() || p.ShutDown() }
+
+// Of returns what is known about the quorum of p.
+func (vt *Tally) Of(p *roster.Peer) *Peer { return &vt.byPeer[p.Index] }
+
+// StatusConfirmed reports whether no_quorum lets this node rely on what it has been sending since a time: enough nodes have
+// confirmed such a status, or no other node could take over anyway.
+func (vt *Tally) StatusConfirmed(since time.Time) bool {
+	return !vt.Enforced() || vt.roster.Partner() != nil && vt.Evidence().MayTakeOver() || !vt.confirmed().Before(since)
+}
+
+// overlap is what this node remembers for that about one incarnation of its peer.
+type overlap struct {
+	forced       bool // This is arbiter.Overlap.Forced.
+	keptWhenLost bool // The peer was in maintenance mode when it was declared dead.
+	// startedAfter is the peer's last message before a group started here. An earlier message may list a group that the
+	// peer has handed over since.
+	StartedAfter uint64
+	report       *message.Message // This resource report waits for the peer's next status.
+}
+
+func (vt *Tally) Evidence() arbiter.Quorum {
+	q := arbiter.Quorum{Enforced: vt.Enforced(), Witness: vt.roster.Partner() != nil, State: vt.witness.State()}
+	switch {
+	case q.Witness, !vt.Configured():
+	case vt.majorityIsAsked():
+		q.Majority = arbiter.MajorityAlive
+	case vt.majorityStays():
+		q.Majority = arbiter.MajorityWithDead
+	case vt.majority():
+		q.Majority = arbiter.MajorityWithLeft
+	}
+	return q
+}
+
+func (vt *Tally) Loss(p *roster.Peer) arbiter.Loss {
+	return arbiter.Loss{
+		Quorum: vt.Evidence(), Now: vt.clock.Now, StoppedBy: vt.StoppedBy(p), Left: p.ShutDown(), Joined: vt.Of(p).Joined, FenceDevice: vt.cfg.Fencing,
+	}
+}
+
+// RightWithout is what this node may do without p, for a DRBD Primary that has lost it.
+func (vt *Tally) RightWithout(p *roster.Peer) quorum.Right {
+	l := vt.Loss(p)
+	if vt.cfg.Mutated(mutation.GoOnUnasked) && l.Enforced && !l.MayContinue() {
+		return quorum.GoesOn
+	}
+	return l.Right(l.Enforced && vt.heardSince())
+}
+
+// heardSince: enough others have heard this node since the last death. One that is cut off from all others still counts them
+// when it calls the first one dead.
+func (vt *Tally) heardSince() bool {
+	at := vt.confirmedBy(func(p *roster.Peer) bool { return !p.DeclaredDead() || p.ShutDown() }) // not by the last packet of one that was reset
+	for _, p := range vt.roster.Nodes {
+		if !p.ShutDown() && !at.After(vt.Of(p).DeadAt) {
+			return false
+		}
+	}
+	return true
+}
+
+// NextStep is when the failover from the lost node p can go on: this node may request the vote, or p has had the time to
+// stop. Zero means that it waits for no such time.
+func (vt *Tally) NextStep(p *roster.Peer) time.Time {
+	var t model.Earliest
+	if !vt.Of(p).Failover.Waits() || !vt.Enforced() {
+		return t.At
+	}
+	if at := vt.StoppedBy(p); at.After(vt.clock.Now) {
+		t.Add(at)
+	}
+	if vt.witness.State().MayAsk() && vt.witness.NextRequest().After(vt.clock.Now) {
+		t.Add(vt.witness.NextRequest())
+	}
+	return t.At
+}
+
+// MayStart reports whether no_quorum lets a job start groups now.
+func (vt *Tally) MayStart() bool {
+	s := arbiter.Start{Quorum: vt.Evidence()}
+	if p := vt.roster.Partner(); p != nil && vt.InContact(p) {
+		s.InContact, s.First, s.Peer = true, vt.roster.Self.Index == 0, vt.Of(p).State
+		s.Overdue = vt.cfg.Quorum.Policy == quorum.Stop && vt.clock.Now.After(vt.StopBegin()) && !vt.cfg.Mutated(mutation.StartUnheard)
+	}
+	return s.Allowed()
+}
+
+// TakenMeanwhile: one of the groups runs on the partner, which may have gone on alone while their start waited here. It is
+// settled who keeps it, and that waits for its stop.
+func (vt *Tally) TakenMeanwhile(groups []int) bool {
+	p := vt.roster.Partner()
+	return p != nil && !vt.cfg.Mutated(mutation.StartWhatWaited) && slices.ContainsFunc(groups, func(g int) bool {
+		state := vt.reports.StateOn(p, g)
+		return state.Runs() && state != model.GroupStuck
+	})
+}
+
+// NeedsVoteAgainst reports whether a witness decides between this node and p, and this node has not won that vote yet.
+func (vt *Tally) NeedsVoteAgainst(p *roster.Peer) bool {
+	return vt.roster.Partner() == p && !vt.witness.State().Takes()
+}
+
+// NoteDeaths records when each peer was declared dead.
+func (vt *Tally) NoteDeaths() {
+	for _, p := range vt.roster.Nodes { // to the very end: a DRBD Primary may still ask
+		switch {
+		case !p.DeclaredDead():
+			vt.Of(p).DeadAt = time.Time{}
+		case vt.Of(p).DeadAt.IsZero():
+			vt.Of(p).DeadAt = vt.clock.Now
+			vt.Of(p).Overlap.forced, vt.Of(p).Overlap.keptWhenLost = false, p.InMaintenance()
+		}
+	}
+}
+
+// HaveQuorum: this node may go on as it does.
+func (vt *Tally) HaveQuorum() bool {
+	p := vt.roster.Partner()
+	return !vt.Enforced() || p != nil && vt.InContact(p) || vt.Evidence().MayContinue()
+}
+
+// AwaitsOperator reports whether the groups of the lost node p wait for something that time alone does not bring.
+func (vt *Tally) AwaitsOperator(p *roster.Peer) bool {
+	switch {
+	case !vt.Enforced() || !p.DeclaredDead():
+		return false
+	case p.State() == member.Down, p.ShutDown() && !vt.Of(p).Failover.Waits():
+		return false
+	case vt.Evidence().MayTakeOver(): // The peer has not promised to stop, and cannot be fenced.
+		return vt.Of(p).Failover.Waits() && !vt.cfg.Fencing && vt.StoppedBy(p).IsZero()
+	case vt.roster.Partner() == nil:
+		return false // The lack of a majority is reported.
+	}
+	return vt.witness.Obstacle() != ""
+}
+
+// WhyWaiting gives the reason for awaitsOperator.
+func (vt *Tally) WhyWaiting(p *roster.Peer) string {
+	if vt.Evidence().MayTakeOver() {
+		return p.Name + " may still run its groups (no_quorum freeze, or maintenance) and no fence device is configured"
+	}
+	return vt.witness.Obstacle()
+}
+
+func (vt *Tally) Standing(p *roster.Peer) quorum.Standing {
+	switch {
+	case vt.life.Withdrawn != "":
+		return quorum.Withdrawn
+	case vt.InContact(p):
+		return quorum.WithPeer
+	case p.Proved():
+		return quorum.KnewPeer
+	case vt.groups.RunsSomething():
+		return quorum.Serving
+	}
+	return quorum.Unproven
+}
+
+// NoteAgreement follows each change of the quorum state of this node.
+func (vt *Tally) NoteAgreement(p *roster.Peer) {
+	if v := vt.Of(p); v.Known && v.State.Word == quorum.Both && vt.witness.State().Word == quorum.Both {
+		v.Joined = true
+	}
+}

@@ -1,6 +1,0 @@
-//go:build !mutations
-
-package cluster
-
-// mutationsEnabled is false in an ordinary build, so no safety rule can be disabled.
-const mutationsEnabled = false

@@ -1,0 +1,138 @@
+package cluster
+
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/apiclient"
+	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/drbdhint"
+	"example.org/classicha.git/heartbeatd/cluster/internal/encryption"
+	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
+	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/ipfail"
+	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
+	"example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
+	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/edits"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
+	"example.org/classicha.git/heartbeatd/cluster/internal/policy/recovery"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/election"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/failover"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
+	"example.org/classicha.git/heartbeatd/cluster/internal/safety/selfstop"
+	"example.org/classicha.git/heartbeatd/cluster/internal/silence"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/clientnet"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/links"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/internal/statecount"
+	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
+	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
+	"example.org/classicha.git/heartbeatd/cluster/internal/vipmap"
+	"example.org/classicha.git/heartbeatd/cluster/internal/witnessclient"
+)
+
+// mechanisms are the parts of a node that have state of their own but do not decide who owns a group. Each is a package
+// under internal/, which reads the cluster through facts and acts through outlet.
+type mechanisms struct {
+	transport  *transport.Endpoint
+	witness    *witnessclient.Client
+	counter    *statecount.Counter
+	services   *supervise.Supervisor
+	failedOps  *failedops.Record
+	addresses  *lostaddr.Keeper
+	carriers   *carrier.Tracker
+	virtualIPs *vipmap.Map
+	strays     *stray.Finder
+	files      *filecompare.Comparer
+	clones     *clone.Detector
+	silence    *silence.Diagnosis
+	ipfail     *ipfail.Client
+	clients    *apiclient.Registry
+	host       hostTroubles
+	holdings   *holdings.Exchange
+	encryption *encryption.Negotiator
+	hints      *drbdhint.Scheduler
+	linkHealth *linkhealth.Tracker
+	reminder   *maintenance.Reminder
+
+	alerts      *notify.Notifier
+	alertBuffer *notify.Snapshot // see alertSnapshot
+}
+
+// wire builds the components, lowest first.
+func (n *Node) wire(cfg *Config) {
+	n.cfg, n.clock, n.policy = importConfig(cfg), &model.Clock{}, &policy.Current{}
+	n.log = eventlog.New(n.clock, func(level model.Level, text string) { n.do(Log{Level: Level(level), Text: text}) })
+	n.life = lifecycle.New(n.cfg)
+	n.initMechanisms(cfg)
+	n.roster = roster.New(n.cfg, n.clock, n.log, n.life, n.transport, cfg.Known)
+	n.links = links.New(n.cfg, n.clock, n.log, n.roster, n.carriers, n.ipfail, n.linkHealth, outlet{n})
+	n.groups = groups.New(n.cfg, n.clock, n.log, n.life, n.roster, n.policy)
+	n.clientnet = clientnet.New(n.cfg, n.clock, n.roster, n.groups, n.carriers)
+	n.reports = reports.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.holdings, n.strays, n.policy)
+	n.votes = votes.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.clones, n.counter, n.transport, n.witness, n.policy, outlet{n})
+	n.storage = storage.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.clientnet, n.votes, n.counter, n.witness, n.policy, outlet{n})
+	n.selfstop = selfstop.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.votes, n.storage, n.services, n.witness, outlet{n})
+	n.election = election.New(n.cfg, n.clock, n.life, n.roster, n.groups, n.clientnet, n.votes, n.storage, n.selfstop, n.clones, n.witness)
+	n.failover = failover.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.clientnet, n.reports, n.votes, n.storage, n.witness, n.policy, outlet{n})
+	n.gate = gate.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.votes, n.storage, n.failover, n.holdings, n.policy)
+	n.fitness = fitness.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.storage, n.carriers, n.files, n.services, outlet{n})
+	n.recovery = recovery.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.clientnet, n.storage, n.selfstop, n.gate, n.fitness, n.carriers, n.failedOps, n.ipfail, n.services, n.policy, outlet{n})
+	n.edits = edits.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.selfstop, n.gate, n.recovery, n.holdings, n.strays, n.policy)
+}
+
+func (n *Node) initMechanisms(cfg *Config) {
+	l, f, out, q := n.cfg.Layout, facts{n}, outlet{n}, cfg.Quorum
+	nonce := model.FieldHeartbeatd + model.Hex(cfg.Generation) + "." + model.Hex(n.dice.Uint64())
+	serial := slices.ContainsFunc(cfg.Ways, func(w Way) bool { return w.Kind == "serial" })
+	n.mechanisms = mechanisms{
+		transport: transport.New(transport.Config{Generation: cfg.Generation, Nonce: nonce, Deadtime: cfg.Deadtime, MaxRexmitDelay: cfg.MaxRexmitDelay}, &n.dice, transportOutput{n}),
+		witness: witnessclient.New(witnessclient.Config{Node: cfg.Node, First: l.Self == 0, Keepalive: cfg.Keepalive, Deadtime: cfg.Deadtime},
+			q.Mind, (*witnessclient.Unwritten)(q.Unwritten), witnessFacts{f}, witnessOutlet{out}),
+		counter:    statecount.New(cfg.StateCounter),
+		services:   supervise.New(l, leaveLimit, &n.dice, f, out),
+		holdings:   holdings.New(l, cfg.Generation, cfg.Keepalive, f, out),
+		failedOps:  failedops.New(l, f, out),
+		addresses:  lostaddr.New(l, f, out),
+		carriers:   carrier.New(l, cfg.Keepalive, f, out),
+		virtualIPs: vipmap.New(l, f),
+		strays:     stray.New(l, f, out),
+		files:      filecompare.New(l, serial, cfg.Keepalive, f, out),
+		clones:     clone.New(l, clone.Config{Host: cfg.Host, Generation: cfg.Generation, Keepalive: cfg.Keepalive, Deadtime: cfg.Deadtime}, f, out),
+		silence:    silence.New(n.cfg.Ways, cfg.Deadtime),
+		ipfail:     ipfail.New(l, cfg.Keepalive, cfg.AutoFailback == FailbackOn, f, out),
+		clients:    apiclient.New(cfg.Node, out),
+		encryption: encryption.New(l, cfg.encryption(), f, out),
+		hints:      drbdhint.New(l, cfg.Keepalive, f, out),
+		linkHealth: linkhealth.NewTracker(cfg.Node, cfg.Keepalive, f, out),
+		reminder:   maintenance.NewReminder(cfg.Node, out),
+
+		alerts:      notify.New(l, cfg.Links, cfg.Deadtime, out),
+		alertBuffer: notify.NewSnapshot(l),
+	}
+	n.witness.Use(q.Witness, q.Poll)
+}
+
+// forgetIncarnation discards what a peer has sent before it restarted.
+func (s *mechanisms) forgetIncarnation(p *roster.Peer) {
+	s.files.PeerRestarted(p.Index)
+	s.services.PeerRestarted(p.Index)
+	s.carriers.PeerRestarted(p.Index)
+	s.virtualIPs.PeerRestarted(p.Index)
+	s.failedOps.ClearPeer(p.Index)
+	s.holdings.Forget(p.Index)
+	s.ipfail.PeerRestarted()
+	s.alerts.Restarted(p.Index)
+}
