@@ -111,7 +111,7 @@ func TestCeilings(t *testing.T) {
 			t.Errorf("there are %d %s, want at most %d; move code into a component", c.got, what, c.most)
 		}
 	}
-	const allowed = "checkAction checkGroup checkPeer facts firstViolation outlet transportOutput backend"
+	const allowed = "checkAction checkGroup checkPeer facts firstViolation outlet transportOutput backend newClients"
 	if got := strings.Join(append(node.holders, daemon.holders...), " "); got != allowed {
 		t.Errorf("these hold or take a *Node or a *Daemon: %s; want only: %s", got, allowed)
 	}

@@ -25,6 +25,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/witnessclient"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/internal/random"
 )
 
 // Rig is node a of a cluster with one group. It has joined, and has just heard all peers.
@@ -53,7 +54,7 @@ func New(nodes int) *Rig {
 	now := time.Unix(1700000000, 0)
 	r := &Rig{Config: cfg, Clock: &model.Clock{Now: now, Started: now}, Life: lifecycle.New(cfg)}
 	above, log, counter := stub{rig: r}, eventlog.New(r.Clock, func(model.Level, string) {}), statecount.New(0)
-	endpoint, witness := transport.New(transport.Config{}, nil, nil), witnessclient.New(witnessclient.Config{}, quorum.Mind{}, nil, nil, nil)
+	endpoint, witness := transport.New(transport.Config{}, new(random.Source), nil), witnessclient.New(witnessclient.Config{}, quorum.Mind{}, nil, nil, nil)
 	r.Roster = roster.New(cfg, r.Clock, log, r.Life, endpoint, nil)
 	r.Groups = groups.New(cfg, r.Clock, log, r.Life, r.Roster, above)
 	clients := clientnet.New(cfg, r.Clock, r.Roster, r.Groups, carrier.New(cfg.Layout, cfg.Keepalive, nil, nil))
