@@ -39,19 +39,19 @@ func (lg *Log) Errorf(format string, args ...any) { lg.Logf(model.Error, format,
 // Critf writes a line at that level.
 func (lg *Log) Critf(format string, args ...any) { lg.Logf(model.Crit, format, args...) }
 
-// limit bounds what a hostile or broken sender can write into our log.
+// limit bounds what a hostile or broken sender can write into the log.
 type limit struct {
 	since time.Time
 	more  int
 }
 
 const (
-	repeatAfter = 10 * time.Minute // the same complaint is logged at most this often
+	repeatAfter = 10 * time.Minute // Rarely logs each key at most this often.
 	maxLimits   = 256
 )
 
-// Rarely counts under counter and logs the text, but the same key only once in
-// complaintEvery; what was held back is told when it is logged again.
+// Rarely increments counter and logs the text, but only once per repeatAfter for each key. The next line for that key gives the
+// number of suppressed ones.
 func (lg *Log) Rarely(counter, key string, l model.Level, format string, args ...any) {
 	lg.Counters[counter]++
 	c := lg.limits[key]

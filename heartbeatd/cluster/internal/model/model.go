@@ -51,11 +51,11 @@ func (l *Layout) GroupIndex(key string) int {
 
 // Group is one line of haresources.
 type Group struct {
-	Home      string // first word: the node it prefers
-	Key       string // second word
+	Home      string // the preferred node, which is the first word of the line
+	Key       string // the second word of the line
 	Resources []string
-	Name      string // from haext.cf, only for operators (groupnames.go); may be empty
-	Disabled  bool   // haext.cf has a stopped line for it (stopped.go).
+	Name      string // from haext.cf, only for operators; may be empty
+	Disabled  bool   // haext.cf has a stopped line for it.
 
 	MirrorFirst bool // Its first resource promotes a mirror.
 
@@ -64,8 +64,8 @@ type Group struct {
 	IDs       []string
 	Announced []string // These are the subjects of its announce lines.
 
-	Prefer []string // with three nodes and more: who is next when the home cannot have it
-	Only   bool     // and nobody else
+	Prefer []string // With three or more nodes, these come next after the preferred node.
+	Only   bool     // Only Home and the nodes in Prefer may run the group.
 }
 
 // Label is what messages call the group.

@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// Runs: something of the group is here, or may be.
+// Runs reports whether a part of the group may be running.
 func (s GroupState) Runs() bool { return s != GroupStopped && s != GroupFailed }
 
 // Status is the life cycle of a node (heartbeat-wire 11).
@@ -47,8 +47,8 @@ type JobKind uint8
 const (
 	Acquire JobKind = iota // start each group, left to right; running ones are left alone
 	Release                // stop each group, right to left, without asking whether it runs
-	Restore                // start the addresses again that a running group has lost
-	Adapt                  // stop what haresources no longer has, and start what it has more in these running groups
+	Restore                // restore the virtual IPs that a running group has lost
+	Adapt                  // stop resources removed from haresources, and start those added to these running groups
 	Restart                // in one running group: stop the resources from Run.From on, right to left, and start them again
 )
 
@@ -72,11 +72,11 @@ func (s GroupState) String() string {
 	return [...]string{"stopped", "starting", "running", "stopping", "failed", "stuck"}[s]
 }
 
-// Ownership tells to whom a group belongs at this moment.
+// Ownership says which node owns a group at this moment.
 type Ownership uint8
 
 const (
-	Unsettled Ownership = iota // something moves or is not clear yet: ask again
+	Unsettled Ownership = iota // The owner is changing or not yet known; check again later.
 	Ours
 	Theirs
 )
@@ -94,7 +94,7 @@ func (f Failback) String() string {
 	return [...]string{"legacy", "on", "off"}[f]
 }
 
-// Class is the original's view of what a node holds: two bits, seen from that node.
+// Class is Heartbeat's view of what a node holds: two bits, seen from that node.
 type Class uint8
 
 const (
@@ -128,10 +128,10 @@ func (c Class) Swap() Class {
 	return c&HoldLocal<<1 | c&HoldForeign>>1
 }
 
-// IdleLetters are the letters of groups that do nothing.
+// IdleLetters are the letters of stopped and failed groups.
 var IdleLetters = GroupLetters[GroupStopped:GroupStopped+1] + GroupLetters[GroupFailed:GroupFailed+1]
 
-// AnyRuns reports whether a fieldRuns has a group that is neither stopped nor failed.
+// AnyRuns reports whether a value of reports.FieldRuns has a group that is neither stopped nor failed.
 func AnyRuns(runs string) bool {
 	return strings.Trim(runs, string([]byte{GroupLetters[GroupStopped], GroupLetters[GroupFailed]})) != ""
 }

@@ -14,8 +14,7 @@ func SeqOf(m *message.Message) uint64 {
 	return seq
 }
 
-// FieldHeartbeatd marks our messages for our own kind: real 3.0.6 nodes pass unknown
-// fields through without looking at them (heartbeat-wire 2).
+// FieldHeartbeatd identifies the sender of a message as heartbeatd. Heartbeat 3.0.6 ignores unknown fields (heartbeat-wire 2).
 const FieldHeartbeatd = "hbd"
 
 func Hex(v uint64) string { return strconv.FormatUint(v, 16) }

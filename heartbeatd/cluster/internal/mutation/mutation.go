@@ -1,7 +1,7 @@
 // Package mutation names the safety rules that a test can disable, to show that the simulation notices the lack of each.
 package mutation
 
-// Rule names a rule that a test takes out, to see that the simulation notices.
+// Rule identifies a disabled safety rule. The name and comment of each constant describe the resulting fault.
 type Rule uint8
 
 const (
@@ -9,54 +9,54 @@ const (
 	TakeoverWithoutDeadtime
 	IgnoreIsStable
 	SkipFencing
-	BelieveUnsigned   // frames whose signature does not fit
-	BelieveOldRuns    // a lower generation
-	BelieveRecordings // nodes that have not answered in this run
-	BelieveOldNumbers // sequence numbers that were there before, or are long over
+	BelieveUnsigned   // accept frames with a wrong signature
+	BelieveOldRuns    // accept a lower generation
+	BelieveRecordings // trust nodes that have not answered this incarnation's challenge
+	BelieveOldNumbers // accept duplicate or outdated sequence numbers
 	IgnoreOwnPauses
-	IgnoreInitdead     // the simulation sets it to the dead time
-	BelieveAnyFence    // an answer to another reset
-	AnyBoard           // the simulation tries the boards in order, whosever they are
-	StuckIsReleased    // a group that could not be stopped
-	RestoreWhatLeft    // addresses of groups that were given up
-	BelieveClasses     // who holds a class runs its groups
-	ObeyScripts        // that start and stop groups without asking the cluster
-	StartWhatMoved     // groups that another node may run by its old haresources
-	DeafIsAlone        // nobody can be heard without a network
-	MoveForEver        // marks of nodes on which a service failed
-	BlameTheService    // an answer that was late since the machine stood still
-	WatchWhatMoves     // a job that has to do with a group ends the questions about it
-	RestartUnasked     // a service is started again only where its group runs and stays
-	LeaveAnyway        // a group is given up for a service only if somebody may take it
-	ReturnAtOnce       // homes get their groups before failback_delay is over
-	NeverWait          // what nobody heard of since the start is dead
-	Anywhere           // groups go to nodes that must not have them
-	WorkInMaintenance  // groups are started and stopped in it
-	WatchInMaintenance // services are asked in it
-	TellTwice          // what several nodes notice is told by one
-	LeaveToFirst       // and by the next one, if the first does not
-	ShootAtOnce        // who runs nothing waits before it resets who may serve
-	JudgeOnce          // who serves may change after two sides have lost each other
-	ShootWhoAnswers    // a node whose drbdd answers is not reset
-	BelieveDevices     // a node that was reset and goes on was not reset
-	HearingIsEnough    // who does not hear this node is lost to it
-	TakeAtOnce         // a node that is cut off has time to stop
-	IgnoreRefusal      // only one of two gets the baton
-	ForgetCompany      // who is lost together with an owner may have what it had
-	StartBeforeHome    // a home that begins at the same time has its groups first
-	GoOnAlone          // who is cut off stops everything
-	GoOnUnasked        // a DRBD Primary goes on alone only where its node may
-	TakeLinesAtOnce    // changed lines no_quorum and witness wait until all nodes hear each other
-	CountWhoLeft       // a node that has left lets nobody take over
-	StopCounts         // the stop of what does not run is nothing that a node which is cut off has to end in time
-	ForgetReturn       // what both nodes run after a partition is settled when maintenance ends
-	StartUnheard       // nothing is started that would have to be stopped at once
-	StartWhatWaited    // a start that has waited for the quorum looks whether the other node has the group by now
-	WatchdogAsUsual    // behind a cut the watchdog has only the time that is left
-	ShootWhoReturns    // a dead node that has just begun a new run is not reset for its old one
-	JoinUnheard        // who went on alone takes part again only when the other one has heard it
-	ForgetPromises     // a lost node is waited for by what it said, also after a restart
-	ForgetStuck        // a group that could not be stopped is no better after a reload
-	ReturnUnheard      // a node that stood still gives nothing back by what it knew before
-	TrustTheClock      // The vote decides about a group that runs on both nodes.
+	IgnoreInitdead     // the simulation sets initdead to deadtime
+	BelieveAnyFence    // accept the result of another fence operation
+	AnyBoard           // the simulation tries the BMCs in order, whichever node they belong to
+	StuckIsReleased    // treat a group whose stop failed as released
+	RestoreWhatLeft    // restore the virtual IPs of released groups
+	BelieveClasses     // assume that a node runs all groups of a class that it holds
+	ObeyScripts        // let scripts start and stop groups without the cluster's consent
+	StartWhatMoved     // start groups that a peer may run under its old haresources
+	DeafIsAlone        // count the silence of peers while this node has no network
+	MoveForEver        // ignore on which nodes a service has already failed
+	BlameTheService    // count a check that was late because the machine was suspended
+	WatchWhatMoves     // keep monitoring a group during its jobs
+	RestartUnasked     // restart a service although its group is stopped or leaving
+	LeaveAnyway        // release the group of a failed service although no node can take it
+	ReturnAtOnce       // fail back before failback_delay is over
+	NeverWait          // ignore wait_for_peer
+	Anywhere           // place groups on nodes that must not run them
+	WorkInMaintenance  // start and stop groups in maintenance mode
+	WatchInMaintenance // monitor services in maintenance mode
+	TellTwice          // send an alert from every node that notices the event
+	LeaveToFirst       // send no alert if the first node fails to send it
+	ShootAtOnce        // fence without the delay that lets the active node win
+	JudgeOnce          // ignore that the active side may change after a partition
+	ShootWhoAnswers    // fence a node whose DRBD is still connected
+	BelieveDevices     // trust the fence device although the fenced node keeps running
+	HearingIsEnough    // count a peer as alive although it does not receive this node's heartbeats
+	TakeAtOnce         // take over before the stop time of the lost node is over
+	IgnoreRefusal      // ignore that the witness has refused its vote
+	ForgetCompany      // forget that a node lost together with an owner may have its groups
+	StartBeforeHome    // start groups ahead of a preferred node that is starting too
+	GoOnAlone          // keep groups running without quorum
+	GoOnUnasked        // let a DRBD Primary continue alone without quorum
+	TakeLinesAtOnce    // apply changed no_quorum and witness lines before all nodes are in contact
+	CountWhoLeft       // count nodes that have shut down towards the majority for a failover
+	StopCounts         // apply the stop time to the stop of a group that does not run
+	ForgetReturn       // leave groups on both nodes when maintenance mode ends after a partition
+	StartUnheard       // start groups that would have to be stopped at once
+	StartWhatWaited    // after waiting for quorum, start a group that the peer runs by now
+	WatchdogAsUsual    // do not shorten the watchdog timeout to the remaining stop time
+	ShootWhoReturns    // fence a new incarnation for the death of the old one
+	JoinUnheard        // rejoin after continuing alone, before the peer has confirmed a heartbeat
+	ForgetPromises     // do not persist the stop times that the peers have announced
+	ForgetStuck        // forget a failed stop at a reload
+	ReturnUnheard      // after a suspension, fail back on outdated information
+	TrustTheClock      // do not let the vote decide about a group that runs on both nodes
 )

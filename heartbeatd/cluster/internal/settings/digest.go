@@ -13,10 +13,10 @@ const (
 	SameDeadtime  = "deadtime"
 	SameSettings  = "haext"
 
-	SameAlerts = "alerts=told" // not compared: people are told of changes there
+	SameAlerts = "alerts=told" // It is not compared, and only shows that the node sends alerts.
 )
 
-// ResourcesText is haresources as it was understood.
+// ResourcesText returns haresources in a normalized form, for comparison between nodes.
 func (c *Config) ResourcesText() string {
 	var b strings.Builder
 	b.WriteString(SameResources + "\n")
@@ -28,7 +28,7 @@ func (c *Config) ResourcesText() string {
 
 func (c *Config) SettingsText() string { return SameSettings + "\n" + strings.Join(c.Settings, "\n") }
 
-// NodesText: with two nodes their order says nothing; with more it decides who is next.
+// NodesText returns the node list for comparison. Its order matters only with three or more nodes, as the failover order.
 func (c *Config) NodesText() string {
 	nodes := slices.Clone(c.Nodes)
 	if len(nodes) < 3 {
@@ -37,7 +37,7 @@ func (c *Config) NodesText() string {
 	return SameNodes + "\n" + strings.Join(nodes, "\n")
 }
 
-// IsSame: a word of another node's field fits this node. What a later release adds does.
+// IsSame reports whether an entry of a peer's reports.FieldSame matches this node. Unknown entries of later releases match.
 func (c *Config) IsSame(name, value string) bool {
 	switch name {
 	case SameResources:

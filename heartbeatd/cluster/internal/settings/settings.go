@@ -74,7 +74,7 @@ type Quorum struct {
 // the compiler leaves the faulty branches out of a release.
 func (c *Config) Mutated(rule mutation.Rule) bool { return mutation.Enabled && c.Broken == rule }
 
-// WaitForever is wait_for_peer forever, and more than any other time.
+// WaitForever stands for "wait_for_peer forever". It exceeds every other duration.
 const WaitForever = 50 * 365 * 24 * time.Hour
 
 func (c *Config) GroupLabels(groups []int) string {
@@ -92,6 +92,7 @@ func (c *Config) KeysOf(groups []int) (keys []string) {
 	return keys
 }
 
+// GroupsOf returns the groups whose preferred node is home.
 func (c *Config) GroupsOf(home string) (own []int) {
 	for i, g := range c.Groups {
 		if g.Home == home {

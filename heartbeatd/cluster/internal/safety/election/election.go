@@ -45,6 +45,7 @@ func New(cfg *settings.Config, clock *model.Clock, life *lifecycle.State, roster
 		storage: storage, selfstop: selfstop, clones: clones, witness: witness}
 }
 
+// Timers advances the agreement with the peer, polls the witness, and persists the quorum state.
 func (ev *Voter) Timers() {
 	p, leaving := ev.roster.Partner(), ev.life.SaysGoodbye
 	switch {

@@ -1,9 +1,9 @@
 // Package failover answers "when do we fence?", and leads from the death of a peer to the takeover of its groups.
 //
 // A silent peer may still run its groups behind a broken link, so a takeover needs a reason to believe that it does not: it
-// has said goodbye, it has been fenced, its stop time is over (no_quorum), or the operator has confirmed that it is off.
+// has shut down, it has been fenced, its stop time is over (no_quorum), or the operator has confirmed that it is off.
 // Otherwise the service would have two owners. Only a cluster with neither fencing nor quorum takes over on silence alone,
-// as Heartbeat does. Controller.apply carries out the verdict of arbiter.Failover, and is the only way to a takeover.
+// as Heartbeat does. Controller.Apply carries out the verdict of arbiter.Failover; the policy then chooses what to start.
 //
 // With a fence device, this node fences a peer in four cases:
 //
@@ -14,7 +14,7 @@
 //
 // arbiter.Fence then chooses the moment (race.go). The node that serves less waits longer, or both would lose power. There
 // is no fencing while the peer's DRBD is connected, during wait_for_peer, or by a node that could not serve. Maintenance
-// mode allows it only for a suspended mirror. A failed fencing is repeated.
+// mode allows it only for a suspended mirror. A failed fencing is retried; only defend limits the attempts.
 package failover
 
 import (
@@ -38,8 +38,6 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
-
-// This file carries out the decision of package arbiter about a dead node. The policy chooses what is started then.
 
 // Policy is what this package needs of policy.Policy, which documents the methods.
 type Policy interface {
@@ -68,7 +66,7 @@ type Outlet interface {
 
 // Controller leads from the death of a peer to the takeover of its groups.
 type Controller struct {
-	WaitOver    bool      // The wait has ended, or does not apply to this start.
+	WaitOver    bool      // wait_for_peer has ended, or does not apply to this start.
 	WaitEnd     time.Time // The wait ends at this time. It is zero until an unheard peer has been declared dead.
 	loggedDelay time.Duration
 	refusedAt   time.Time // The last packet of a peer with another secret came at this time.
@@ -111,14 +109,14 @@ func (f *Controller) Evidence(p *roster.Peer) arbiter.Failover {
 	return e
 }
 
-// PeerDied begins what follows the death of a node.
+// PeerDied decides about fencing and failover after p has been declared dead.
 func (f *Controller) PeerDied(p *roster.Peer) {
 	e := f.Evidence(p)
 	e.Fence = arbiter.NotFenced // A pending operation may be meant for an earlier incarnation.
 	f.Apply(p, e.Decide())
 }
 
-// PeerFenced continues the failover once p has been fenced. With a witness, this node first becomes alone.
+// PeerFenced continues the failover once p has been fenced. With a witness, this node first enters quorum.Alone.
 func (f *Controller) PeerFenced(p *roster.Peer) {
 	e := f.Evidence(p)
 	e.Fence = arbiter.Fenced
@@ -129,7 +127,7 @@ func (f *Controller) PeerFenced(p *roster.Peer) {
 	f.Apply(p, d)
 }
 
-// takeOverReleased follows the goodbye of p.
+// takeOverReleased decides about the groups that p has released in its graceful stop.
 func (f *Controller) takeOverReleased(p *roster.Peer) {
 	e := f.Evidence(p)
 	e.Goodbye = true
@@ -150,7 +148,7 @@ func (f *Controller) Reconsider(p *roster.Peer) {
 	}
 }
 
-// Apply is the only way to the groups of another node that has not handed them over.
+// Apply carries out a failover decision. It is the only way to take over groups that a peer has not released.
 func (f *Controller) Apply(p *roster.Peer, d arbiter.Decision[arbiter.FailoverVerdict]) {
 	f.votes.Of(p).Failover = d.Verdict
 	why := d.Reason.About(p.Name)
@@ -174,7 +172,7 @@ func (f *Controller) Apply(p *roster.Peer, d arbiter.Decision[arbiter.FailoverVe
 		f.policy.LeaveAlone(p)
 	case arbiter.AwaitPeer:
 		f.beginWait(p)
-	case arbiter.AwaitQuorum, arbiter.AwaitOwnFence: // quorumTimers decides again.
+	case arbiter.AwaitQuorum, arbiter.AwaitOwnFence: // Reconsider decides again.
 	case arbiter.AwaitFenceResult:
 		f.log.Infof("%s", why)
 		f.policy.AwaitFence(p)
@@ -214,7 +212,7 @@ func (f *Controller) takeOver(p *roster.Peer) {
 	f.policy.TakeOver(p)
 }
 
-// PeerLeft handles the graceful stop of p. With a witness, this node first becomes alone.
+// PeerLeft handles the graceful stop of p. With a witness, this node first enters quorum.Alone.
 func (f *Controller) PeerLeft(p *roster.Peer, m *message.Message) {
 	if f.roster.Partner() != p || !f.votes.Enforced() {
 		f.takeOverReleased(p)

@@ -12,9 +12,6 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file is about a STONITH device that lies: it says OK, and then the node goes on in the same run. What was taken
-// over in the meantime ran twice, which nobody could know; what was not begun is not started any more.
-
 func (f *Controller) NextFenceStep() time.Time {
 	var t model.Earliest
 	for _, p := range f.roster.Others {
@@ -39,6 +36,7 @@ func (f *Controller) Fence(p *roster.Peer) {
 	}
 }
 
+// AgentEnded handles the result of a fence agent. word is the result as the "stonith" message spells it.
 func (f *Controller) AgentEnded(node string, id uint64, result fencing.Result, word string) {
 	p := f.roster.OtherNode(node)
 	if p == nil {
@@ -77,15 +75,15 @@ func (f *Controller) fenced(p *roster.Peer, generation uint64) {
 	}
 	if !p.DeclaredDead() {
 		if p.Generation() != generation {
-			// It is back in a new run: its own start settles who runs what.
+			// The peer is back in a new incarnation, whose startup settles who owns each group.
 			f.policy.WasFenced(p, generation)
 			return
 		}
-		// Its last packets were sent before the reset.
+		// Its last packets were sent before it was fenced.
 		f.out.MarkDead(p)
 	}
 	if p.Generation() != generation {
-		f.Fence(p) // another node told us of a later run
+		f.Fence(p) // Another node has reported a later incarnation.
 		return
 	}
 	again := p.FencedHere() && p.RunsNothing()
@@ -95,7 +93,7 @@ func (f *Controller) fenced(p *roster.Peer, generation uint64) {
 	}
 	f.out.Fenced(p.Name)
 	if again {
-		return // a start that failed wanted it: trying that anew would reset the node for ever, while it boots
+		return // A failed start requested this fencing. Retrying that start would fence the booting peer forever.
 	}
 	if f.life.InMaintenance() && (!f.votes.Enforced() || !f.votes.NeedsVoteAgainst(p)) {
 		return // The end of maintenance mode decides about the failover.
@@ -144,7 +142,7 @@ func (f *Controller) CancelAllFences() {
 	}
 }
 
-// alertResult: a reset that this node tried has ended. It is tried until it works; the first failure is told.
+// alertResult sends an alert for a successful fencing, and for the first failure. Failed retries send none.
 func (f *Controller) alertResult(p *roster.Peer, failedBefore bool, result string) {
 	switch {
 	case result == "OK":
@@ -166,11 +164,12 @@ func (f *Controller) AwaitsPowerOff(node int) bool {
 	return fencedByOthers || (f.votes.Enforced() && f.clock.Now.Before(f.votes.StoppedBy(p)))
 }
 
-// InFlight is how long packets may still come in that a node sent before its reset.
+// InFlight is how long packets that a node sent before it was fenced may still arrive.
 const InFlight = time.Second
 
-// AcceptsAfterFence judges a status of a run that was reset. False: the status was on its way by then, or somebody may be repeating
-// an old one, and it says nothing.
+// AcceptsAfterFence reports whether a status of p counts. That of a fenced incarnation does not while it may be delayed or
+// replayed. If statuses keep arriving, the fence device has falsely reported success: groups that were taken over meanwhile have
+// run on both nodes, and starts that have not begun are cancelled.
 func (f *Controller) AcceptsAfterFence(p *roster.Peer) bool {
 	if !p.FencedHere() || f.cfg.Mutated(mutation.BelieveDevices) {
 		return true

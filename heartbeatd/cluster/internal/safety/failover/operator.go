@@ -11,9 +11,6 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file chooses the commands with which an operator can continue without a lost node. Every text of the status that
-// recommends one of them is made from an Override, so that none lacks its risk.
-
 // CheckOff returns the evidence against an operator's claim that a node is powered off, or nil if there is none.
 func (f *Controller) CheckOff(node string) error {
 	switch p := f.roster.OtherNode(node); {
@@ -54,6 +51,8 @@ func (f *Controller) ConfirmOff(p *roster.Peer) {
 	}
 }
 
+// OverrideCommands returns the commands with which the operator can continue without the lost node p. The status recommends them
+// only through cluster.Override, so that none appears without its risk.
 func (f *Controller) OverrideCommands(p *roster.Peer, risk arbiter.Risk) (commands []string) {
 	if !f.life.Joined || p.Stays() || f.votes.Returning(p) || f.votes.Configured() && !p.ShutDown() && f.roster.Recent(f.votes.Of(p).LastStatus) || f.storage.PeerConnected() {
 		return nil

@@ -6,8 +6,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
-// This file collects the evidence for asking whether the peer has power, and for powering it on.
-
+// watchPower decides whether to query the power state of p, or to power it on.
 func (f *Controller) watchPower(p *roster.Peer) {
 	if !f.cfg.Fencing || len(f.roster.Nodes) != 2 || !f.cfg.FenceInSteps && !f.cfg.TrackCopies {
 		return

@@ -16,6 +16,7 @@ import (
 
 // This file collects the evidence by which package arbiter keeps two nodes from fencing each other at the same moment.
 
+// Measured records how long the fence device needs to cut the power of a node.
 func (f *Controller) Measured(node string, took time.Duration) {
 	if p := f.roster.OtherNode(node); p != nil {
 		p.Fencing.Took = took
@@ -120,18 +121,18 @@ func (f *Controller) defend(p *roster.Peer) {
 	}
 }
 
-// RankOfSides is for policies that know groups, not classes. Nodes that fell silent together with p are on its side,
-// those that were heard since are on ours. If we have just stopped to serve, the other side may not know it, and wait for
-// one delay as the second of two that serve: the first one waits for two. What we began to serve so late that no keepalive
-// told the other side for certain counts for nothing. The cut is the same one for each node that is lost by it, or one of
-// them would be reset at once while another still has its time.
+// RankOfSides ranks this node in a fencing race, for policies that place single groups. Nodes that fell silent together with p
+// are on its side of the partition, and nodes heard since are on this side. If this side has just stopped serving, the other side
+// may not know, and wait one delay as the second of two active sides; so the first side waits two. Groups that started too late
+// for a heartbeat to have reported them do not count. All lost nodes share one time of partition, or one of them would be fenced
+// at once while the delay for another still runs.
 func (f *Controller) RankOfSides(p *roster.Peer) arbiter.Rank {
 	beyond := func(q *roster.Peer) bool {
 		return q != f.roster.Self && (q == p || q.LastStatus.Sub(p.LastStatus).Abs() < f.cfg.Deadtime/2)
 	}
-	// Who has begun to reset the other side goes on, whatever has stopped here since: one that is left would shoot back.
+	// Once begun, fencing of the other side continues even if groups stop here, because a survivor would fence back.
 	begun := func(q *roster.Peer) bool { return q != p && beyond(q) && q.Fencing.BegunAt.After(q.LastStatus) }
-	told := p.LastStatus // what was said a keepalive before is known on both sides
+	told := p.LastStatus // Both sides know what was reported one keepalive before the partition.
 	for _, q := range f.roster.Nodes {
 		if beyond(q) {
 			told = model.Later(told, q.LastStatus)
@@ -147,7 +148,7 @@ func (f *Controller) RankOfSides(p *roster.Peer) arbiter.Rank {
 		case beyond(q):
 			side = 1
 		case q.LastStatus.Before(p.LastStatus) || q.ShutDown():
-			continue // it was gone before
+			continue // It was gone before the partition.
 		}
 		if !led {
 			led, second = true, side
@@ -158,7 +159,7 @@ func (f *Controller) RankOfSides(p *roster.Peer) arbiter.Rank {
 			known = known || q.Serves && f.reports.Serves(q) && q.BeganAt.Before(told)
 		}
 	}
-	// A node of this side that has booted since the cut may have been reset by the other side, which goes on then.
+	// A node of this side that has booted since the partition may have been fenced by the other side, which then continues.
 	booted := func(q *roster.Peer) bool { return q != p && q.RestartedAt.After(p.LastStatus.Add(f.cfg.Deadtime)) }
 	if f.cfg.Mutated(mutation.JudgeOnce) {
 		known, stopped = true, false

@@ -8,10 +8,6 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file keeps groups away from a node that is being fenced. Such a node may be heard again while the fence agent
-// is still running or its command is on its way, and it looks healthy until it loses its power.
-// Every switchover and failback asks beingFenced.
-
 // fieldFencing lists the nodes that the sender of a status is fencing. It is absent when there are none.
 const fieldFencing = "hbd_fencing"
 
@@ -28,10 +24,11 @@ func (f *Controller) FencerOf(p *roster.Peer) *roster.Peer {
 	return nil
 }
 
-// BeingFenced reports whether p must not be given any group now.
+// BeingFenced reports whether p must not be given any group now. Every switchover and failback checks it, because a node can
+// return while the fence agent or its command is under way, and looks healthy until it loses power.
 func (f *Controller) BeingFenced(p *roster.Peer) bool { return f.FencerOf(p) != nil }
 
-// RefusesTarget is beingFenced for a request that is not repeated: it logs why the request is refused.
+// RefusesTarget is BeingFenced for a request that is not repeated: it logs why the request is refused.
 func (f *Controller) RefusesTarget(p *roster.Peer) bool {
 	by := f.FencerOf(p)
 	if by != nil {

@@ -10,8 +10,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
-// This file is wait_for_peer: after a start, a node that was never heard in this run may be serving behind a broken
-// cable. What it may run is not started here before that time is over, or before somebody types hb_takeover.
+// This file implements wait_for_peer. A peer that this incarnation has never heard may be active behind a broken link, so its
+// groups are not started here until the wait expires or the operator runs hb_takeover.
 
 func (f *Controller) waitLimit() time.Time {
 	return model.Later(f.roster.ListeningSince(f.clock.Started).Add(f.cfg.WaitForPeer), f.refusedAt.Add(f.cfg.Deadtime))
@@ -37,7 +37,7 @@ func (f *Controller) Awaits(p *roster.Peer) bool {
 	return f.waitApplies() && !p.Proved() && f.clock.Now.Before(f.waitLimit()) && !f.cfg.Mutated(mutation.NeverWait)
 }
 
-// WaitTimers ends the wait.
+// WaitTimers ends the wait when it expires.
 func (f *Controller) WaitTimers() {
 	if f.clock.Due(f.WaitEnd) {
 		why := "wait_for_peer has expired"
@@ -64,7 +64,7 @@ func (f *Controller) EndWait(why string) {
 	}
 }
 
-// beginWait begins when such a node is declared dead.
+// beginWait is called when a peer that was never heard is declared dead.
 func (f *Controller) beginWait(p *roster.Peer) {
 	f.WaitEnd = f.waitLimit()
 	f.log.Warnf(`%s; "hb status" shows how to end the wait`, f.WaitText(p, "here"))

@@ -191,7 +191,7 @@ func (t *Gate) peerReason(p *roster.Peer, g int) Reason {
 // failed; those that the gate has dropped or deferred are not among them. taking says that this is a failover.
 func (t *Gate) Start(groups []int, taking bool, done func(failed []int)) *groups.Job {
 	if t.Refuses() {
-		groups = nil // Otherwise the peers would be told that the groups are starting.
+		groups = nil // Otherwise the groups would be reported to the peers as starting.
 	}
 	groups = slices.DeleteFunc(slices.Clone(groups), t.groups.StaysStopped) // resumeGroup makes up for these starts.
 	j := t.groups.Enqueue(model.Acquire, groups, taking, done)

@@ -12,9 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 )
 
-// This file answers "why is there no failover?" from the rules of the start gate, for the log and for the View.
-
-// Reason is the word in NotStartedView.Reason.
+// Reason is the value of cluster.NotStartedView.Reason. Package notstarted lists the values.
 type Reason string
 
 const (
@@ -61,7 +59,7 @@ var remedies = map[Reason]string{
 	notstarted.Stopped:     `"ResourceManager takegroup" starts it`,
 }
 
-// ExplainAs calls this node self.
+// ExplainAs is like Explain, but refers to this node by the name self.
 func (t *Gate) ExplainAs(self string, g int, b Blocker) model.Trouble {
 	if b.Reason == notstarted.Copy {
 		if m := t.storage.LeftToPeer(g); m != nil && t.storage.CopyObstacle(g) == "" {

@@ -10,9 +10,8 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
-// This file implements no_quorum_pause. A pause occupies the job queue from PauseGroups to GroupsResumed, so that no
-// monitor, restart or switchover touches the groups meanwhile.
-
+// Pause is the state of no_quorum_pause. A pause occupies the job queue from PauseGroups to GroupsResumed, so that no monitor,
+// restart or switchover touches the groups meanwhile.
 type Pause struct {
 	Stage       arbiter.Pause
 	Job         *groups.Job

@@ -48,7 +48,7 @@ type Outlet interface {
 // Guard pauses, stops or resets this node.
 type Guard struct {
 	Pause       Pause
-	lastResetAt time.Time // when the last Emergency was raised
+	lastResetAt time.Time // ResetMachine was last requested at this time.
 	gaveWayAt   time.Time // This node last decided to give way at this time.
 
 	cfg      *settings.Config
@@ -88,7 +88,7 @@ func (sg *Guard) evidence() arbiter.Stop {
 	return e
 }
 
-// WatchdogTime is the time for the watchdog; zero means the usual one.
+// WatchdogTime returns the watchdog timeout, or zero for the usual one.
 func (sg *Guard) WatchdogTime() time.Duration {
 	if !sg.votes.MustStop() || sg.cfg.Mutated(mutation.WatchdogAsUsual) {
 		return 0
@@ -154,7 +154,7 @@ func (sg *Guard) ExpireGiveWay() {
 	sg.roster.Self.GivesWay = sg.roster.Recent(sg.gaveWayAt) // With HA_EMERGENCY=log the node runs on.
 }
 
-// StaysLost reports whether this node must not tell p that it hears it, because one of them may have to reset itself.
+// StaysLost reports whether this node must not confirm the heartbeats of p, because one of them may have to reset itself.
 // Otherwise the loser's deadline would move on, and the winner might stop the groups that it has taken over.
 func (sg *Guard) StaysLost(p *roster.Peer) bool {
 	if sg.votes.Outvotes(p) || sg.votes.OutvotedBy(p) {

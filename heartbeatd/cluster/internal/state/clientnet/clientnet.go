@@ -13,8 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
-// This file judges whether clients can reach this node, from the carrier of the virtual IPs and from the ping nodes.
-
 // Network is the network of the clients, as this node sees it.
 type Network struct {
 	cfg      *settings.Config

@@ -9,10 +9,10 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/plan"
 )
 
-// AddedGroup is one that is in haresources, or belongs to this node, since the restart in place.
+// AddedGroup is a group that the last reload has added to haresources, or assigned to this node.
 type AddedGroup struct {
 	Group int
-	Moved bool // another node may run it until it has read the new file, too
+	Moved bool // A peer may run it until that peer has read the new file too.
 }
 
 // Leftovers are resources that may run on this node, although none of its running lines has them any more.
@@ -24,7 +24,7 @@ type Leftovers struct {
 
 func (l *Leftovers) Failed() bool { return l != nil && l.Failure != "" }
 
-// IsNew: group g is started as soon as that is safe.
+// IsNew reports whether a reload has added group g, which starts as soon as that is safe.
 func (tb *Table) IsNew(g int) bool {
 	return slices.ContainsFunc(tb.Added, func(x AddedGroup) bool { return x.Group == g && !x.Moved })
 }
@@ -38,7 +38,7 @@ func (tb *Table) AbsentIn(groups []int) (list []model.ResourceAt) {
 	return list
 }
 
-// NoteAbsent takes the result of a job.
+// NoteAbsent updates the absent resources and the leftovers from the result of a job.
 func (tb *Table) NoteAbsent(j *Job, absent []int, exit int, reason string) {
 	if j.Kind == model.Adapt && len(j.Start) == 0 && tb.Leftovers != nil {
 		if tb.Leftovers.Failure = reason; exit == 0 {
@@ -84,6 +84,7 @@ func (tb *Table) Unstarted(g int) (resources []int) {
 	return resources
 }
 
+// AbsentField returns the value of reports.FieldAbsent.
 func (tb *Table) AbsentField() string {
 	var words []string
 	for g := range tb.Here {

@@ -17,12 +17,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/plan"
 )
 
-// This file is what this node knows of each group of haresources: what it does here, and what became of it here before.
-
-// This file handles groups that a killed daemon has left partly started or partly stopped. Such a group belongs to this
-// node, but it is "starting", not "running", until it has been started as a whole or stopped. Two nodes do that in
-// completeAdopted, and legacy mode when it asks for its groups.
-
 // Policy is what this package needs of policy.Policy, which documents the methods.
 type Policy interface {
 	PerGroup() bool
@@ -50,18 +44,20 @@ func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *life
 		Here: make([]Group, len(cfg.Groups)), Jobs: Queue{counts: map[int]int{}}}
 }
 
-// Group is one of them. Its state has one door, become.
+// Group is the state of one group on this node. Change State only through Set or SetState.
 type Group struct {
 	State  model.GroupState
 	Reason string  // why it failed, or does not run
-	Failed Failure // the last one
+	Failed Failure // the last failure
 
 	FailedOn []string // nodes that could not start it, until one does
 
-	Interrupted bool // GroupStarting without a job: a killed daemon left it incomplete (interrupted.go)
+	// Interrupted means that a killed daemon left the group partly started or stopped. It belongs to this node, and stays
+	// GroupStarting, without a job, until the policy starts it as a whole or stops it.
+	Interrupted bool
 	Parked      bool // A stopped line has left the group to the operator (stopped.go).
 
-	Absent          []plan.Absent // These resources of the running group have not been started (absent.go).
+	Absent          []plan.Absent // These resources of the running group have not been started (edits.go).
 	CompletingSince time.Time     // The last start of absent resources began at this time.
 	Retry           Backoff       // This delays the next start after a failed one.
 
@@ -83,13 +79,13 @@ const (
 
 const StoppedOnRequest = "stopped by hand (ResourceManager givegroup)"
 
-// Failure is the last one of a group here.
+// Failure records when and why a group failed on this node.
 type Failure struct {
 	At     time.Time
 	Reason string
 }
 
-// Evacuation is the state of that for one group.
+// Evacuation is the state of moving one group away from a failed disk (package recovery).
 type Evacuation struct {
 	Reason arbiter.Reason // This is the reason of the last decision,
 	Since  time.Time      // which has not changed since this time.
@@ -103,11 +99,11 @@ type Precondition uint8
 
 const (
 	PreconditionMet       Precondition = iota
-	PreconditionFailed                 // The mirror or the address has failed.
+	PreconditionFailed                 // The mirror or the virtual IP has failed.
 	PreconditionUnrelated              // Another resource has failed, so only a new start can clear the failure.
 )
 
-// RunsSomething: scripts of groups run here, or did not stop.
+// RunsSomething reports whether a part of any group may run here, or a job other than a stop is running.
 func (tb *Table) RunsSomething() bool {
 	if slices.ContainsFunc(tb.Jobs.Running, func(j *Job) bool { return j.Kind != model.Release }) {
 		return true
@@ -126,15 +122,16 @@ func (tb *Table) RunsHere(g int) bool {
 	return tb.Here[g].State.Runs() && (j == nil || !slices.Contains(j.Empty, g))
 }
 
+// Failed schedules the next attempt, and doubles the delay up to longestRetry.
 func (b *Backoff) Failed(now time.Time) {
 	b.At = now.Add(min(firstRetry<<min(b.Failures, 10), longestRetry))
 	b.Failures++
 }
 
-// Set: why tells what keeps it from running; "" is nothing.
+// Set changes the state. why is the reason that the group does not run, or "".
 func (g *Group) Set(s model.GroupState, why string) { g.State, g.Reason = s, why }
 
-// SetState: a script is about to change it. Why it failed before stays until that has ended.
+// SetState changes the state but keeps the reason of an earlier failure, which is valid until the job ends.
 func (g *Group) SetState(s model.GroupState) { g.Set(s, g.Reason) }
 
 func (tb *Table) All() []int {
@@ -155,17 +152,17 @@ func (tb *Table) InState(states ...model.GroupState) (list []int) {
 	return list
 }
 
-// MayBeRunning are those that the next run has to stop before another node gets them.
+// MayBeRunning lists the groups that the next incarnation must stop before another node gets them.
 func (tb *Table) MayBeRunning() []int {
 	return slices.DeleteFunc(tb.InState(model.GroupRunning, model.GroupStuck, model.GroupStarting), func(g int) bool {
 		return tb.Here[g].State == model.GroupStarting && !tb.Here[g].Interrupted
 	})
 }
 
-// Running lists the groups that run here, to be announced again.
+// Running lists the groups that are in GroupRunning.
 func (tb *Table) Running() []int { return tb.InState(model.GroupRunning) }
 
-// Letters is the letters of our groups. What waits for its turn is starting or stopping.
+// Letters returns the value of reports.FieldRuns. A group with a queued job counts as starting or stopping.
 func (tb *Table) Letters() string {
 	b := make([]byte, len(tb.Here))
 	for i := range b {
@@ -225,7 +222,7 @@ func (g *Group) Awaits(r int) bool {
 	return slices.ContainsFunc(g.Absent, func(a plan.Absent) bool { return a.Resource == r && a.Origin != plan.Own })
 }
 
-// StoppedByHand notes why groups that are ours do not run.
+// StoppedByHand records that the operator has stopped these groups, which this node still owns.
 func (tb *Table) StoppedByHand(groups []int) {
 	for _, g := range groups {
 		tb.Here[g].Set(model.GroupStopped, StoppedOnRequest)

@@ -13,7 +13,7 @@ type Queue struct {
 	Running []*Job
 	counts  map[int]int // For each group, this is the number of its queued and running jobs.
 	lastID  uint64
-	Exit    int // of the script that failed in the job that ended last
+	Exit    int // the exit code of the failed script in the job that ended last
 }
 
 type Job struct {
@@ -22,11 +22,11 @@ type Job struct {
 	Groups      []int
 	Failover    bool
 	Direct      bool
-	Waited      bool // for the quorum
+	Waited      bool // It has waited for quorum.
 	From        int  // Restart: the first resource, and the monitor that wants it
 	Monitor     int
 	Done        func(failed []int)
-	StillWanted func() bool              // nil, or asked when its turn comes: false drops the groups
+	StillWanted func() bool              // nil, or called when its turn comes: false drops the groups
 	Admit       func(groups []int) []int // nil, or called when its turn comes: it returns the groups whose scripts may run
 	Empty       []int                    // Release: groups that do not run; their scripts are called all the same
 	Delays      []int                    // Later jobs of these groups wait for this one too.
@@ -36,10 +36,10 @@ type Job struct {
 
 func (j *Queue) Idle() bool { return len(j.Running) == 0 && len(j.Queue) == 0 }
 
-// Releasing: something is being stopped, or will be.
+// Releasing reports whether the stop of any group is running or queued.
 func (j *Queue) Releasing() bool { return len(j.Releases()) > 0 }
 
-// Releases is the groups that are being stopped, or will be.
+// Releases returns the groups whose stop is running or queued.
 func (j *Queue) Releases() (groups []int) {
 	for _, q := range slices.Concat(j.Running, j.Queue) {
 		if q.Kind == model.Release {
@@ -49,7 +49,7 @@ func (j *Queue) Releases() (groups []int) {
 	return groups
 }
 
-// ForgetStarts lets starts that have not begun leave out groups that belong to another node by now.
+// ForgetStarts removes groups that now belong to another node from the queued and deferred starts.
 func (tb *Table) ForgetStarts(groups []int) {
 	j := &tb.Jobs
 	tb.cancelDeferred(groups)
@@ -69,7 +69,7 @@ func (tb *Table) Progress(g int, state model.GroupState) {
 	}
 }
 
-// Enqueue asks for a job; done is called in the Step in which it ended.
+// Enqueue queues a job. done is called in the Step in which the job ends.
 func (tb *Table) Enqueue(kind model.JobKind, groups []int, taking bool, done func(failed []int)) *Job {
 	switch {
 	case kind == model.Release:
@@ -92,7 +92,7 @@ func (j *Queue) Has(groups []int) bool {
 	return slices.ContainsFunc(groups, func(g int) bool { return j.Of(g) != nil })
 }
 
-// Waits: its turn has not come.
+// Waits reports whether the job is still queued.
 func (j *Queue) Waits(one *Job) bool {
 	for _, q := range j.Queue {
 		if q == one {
@@ -102,7 +102,7 @@ func (j *Queue) Waits(one *Job) bool {
 	return false
 }
 
-// Skip ends a job that would have begun in maintenance. What runs cannot be given up.
+// Skip ends a job without running it, for maintenance mode. A release fails for each group that is not stopped.
 func (tb *Table) Skip(j *Job) {
 	var stay []int
 	for _, g := range j.Groups {

@@ -19,6 +19,7 @@ import (
 // line is gone, it stays parked until a script of the group has run there, or a probe has found nothing running. The owner
 // starts the group once it is parked on no peer.
 
+// MirrorIsIdle reports whether m belongs to no group, or to a disabled one.
 func (tb *Table) MirrorIsIdle(m mirror.MirrorView) bool {
 	g := tb.cfg.Layout.GroupIndex(m.Group)
 	return g < 0 || tb.Disabled(g)

@@ -13,13 +13,13 @@ import (
 type State struct {
 	Joined             bool
 	Exiting            bool   // the daemon will exit or execute itself again
-	Withdrawn          string // why this machine has left its name to another one (withdrawn.go); "": it has not
+	Withdrawn          string // why this machine has given up its node name to another one, or ""
 	Maintenance        maintenance.Mode
 	InitialStartLogged bool // "Initial resource acquisition complete" was logged
 	Phase              Phase
-	Halting            bool // this node is cut off: it stops everything and begins anew
-	Reloading          bool // a restart in place waits for a quiet moment
-	SaysGoodbye        bool // its word is written for that
+	Halting            bool // This node has lost quorum, so it stops all groups and restarts its daemon.
+	Reloading          bool // A reload is waiting until the node is idle.
+	SaysGoodbye        bool // The quorum state is being persisted for a graceful stop.
 
 	cfg *settings.Config
 }
@@ -29,12 +29,13 @@ func New(cfg *settings.Config) *State {
 	return &State{cfg: cfg}
 }
 
+// Phase is the progress of a shutdown.
 type Phase uint8
 
 const (
 	Running Phase = iota
 	Releasing
-	Lingering // released, statuses go on so that nobody misses the notice
+	Lingering // The groups are released. Heartbeats continue so that no peer misses the shutdown notice.
 )
 
 // JobsSuspended reports whether maintenance mode forbids running resource scripts. A daemon that is stopping is exempt,
@@ -43,7 +44,7 @@ func (s *State) JobsSuspended() bool { return s.InMaintenance() && s.Phase == Ru
 
 func (s *State) Mode() arbiter.Mode {
 	switch {
-	case !s.Joined: // goActive decides again.
+	case !s.Joined: // The decision is repeated when this node joins.
 		return arbiter.Passive
 	case s.Phase != Running:
 		return arbiter.Stopping
@@ -57,7 +58,7 @@ func (s *State) Mode() arbiter.Mode {
 
 func (s *State) Stopping() bool { return s.Phase != Running }
 
-// InMaintenance: this node is in maintenance.
+// InMaintenance reports whether this node is in maintenance mode.
 func (s *State) InMaintenance() bool {
 	return s.Maintenance.On() && !s.cfg.Mutated(mutation.WorkInMaintenance)
 }

@@ -50,7 +50,7 @@ func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, roster *ro
 		out: out}
 }
 
-// maxPeerAddrs bounds that list. The oldest address makes room.
+// maxPeerAddrs bounds Config.PeerAddrs. The oldest address is dropped first.
 const maxPeerAddrs = 64
 
 // notePeerAddr lets a later incarnation recognize a peer whose packets it cannot decrypt.
@@ -80,7 +80,7 @@ func (lm *Monitor) changed(p *roster.Peer, l *roster.Link) {
 	}
 }
 
-// Heard stamps the link a packet came in on.
+// Heard records that a packet of p has arrived on the named link.
 func (lm *Monitor) Heard(p *roster.Peer, name string) {
 	l := p.Link(name)
 	if l == nil {
@@ -107,6 +107,7 @@ func (lm *Monitor) deliver(p *roster.Peer, l *roster.Link) {
 	lm.out.Deliver(message.New("t", "ifstat", "node", p.Name, "ifname", l.Name, "st", st))
 }
 
+// Expire marks the links of p that have timed out as down.
 func (lm *Monitor) Expire(p *roster.Peer) {
 	for i := range p.Links {
 		l := &p.Links[i]
@@ -121,8 +122,8 @@ func (lm *Monitor) Expire(p *roster.Peer) {
 	}
 }
 
-// PingReply: an echo came back with a status that we signed in the name of the ping
-// node (heartbeat-wire 12.3). It counts only on the ping node's own link.
+// PingReply handles an echo reply, which carries a status that this node signed in the name of the ping node (heartbeat-wire
+// 12.3). It counts only on the ping node's own link.
 func (lm *Monitor) PingReply(p *roster.Peer, linkName, t string, m *message.Message) {
 	if t != "NS_st" || m.Get("st") != "ping" || linkName != p.Name {
 		lm.log.Counters["dropped: false ping reply"]++
@@ -156,7 +157,7 @@ func (lm *Monitor) PingDead(p *roster.Peer) {
 	lm.ipfail.SendCount()
 }
 
-// HeardSelf: a broadcast comes back to its sender, which shows that the link works.
+// HeardSelf handles a broadcast that has come back to this node, which shows that the link works.
 func (lm *Monitor) HeardSelf(linkName string, m *message.Message) {
 	if g, err := transport.HexField(m, "hg"); err == nil && g == lm.cfg.Generation && !lm.carriers.LinkDown(linkName) {
 		lm.Heard(lm.roster.Self, linkName)

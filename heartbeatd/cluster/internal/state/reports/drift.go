@@ -12,11 +12,10 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/plan"
 )
 
-// This file compares what must be equal on all nodes: haresources, haext.cf, and of ha.cf the nodes,
-// auto_failback and the times. Texts go as seals, which tell nothing to who has no key of
-// authkeys: haresources may have passwords.
+// This file compares what must be equal on all nodes: haresources, haext.cf, and the nodes, auto_failback and timings of ha.cf.
+// Texts are sent as digests keyed with authkeys, because haresources may contain passwords.
 
-// sameUnchecked is the word in fieldSame by which a node delays a failback until it knows whether it could serve.
+// sameUnchecked is the entry of FieldSame by which a node delays a failback until it knows whether it could serve.
 const sameUnchecked = " fitness=unchecked"
 
 func (x *Exchange) ChecksWord() string {
@@ -26,7 +25,7 @@ func (x *Exchange) ChecksWord() string {
 	return ""
 }
 
-// OwnSettings is the field: NAME=VALUE for each, with blanks between.
+// OwnSettings returns the value of FieldSame: NAME=VALUE entries, separated by spaces.
 func (x *Exchange) OwnSettings() string {
 	c := x.cfg
 	all := []string{
@@ -49,10 +48,10 @@ func (x *Exchange) OwnSettings() string {
 	return strings.Join(all, " ") + x.HoldingsWord() + x.ChecksWord() + x.keysWord()
 }
 
-// fenceDelay need not be equal, but who resets a node wants to know whether that waits, too (duel.go).
+// fenceDelay need not be equal on all nodes. It is sent because a fencing race depends on whether the peer delays too.
 const fenceDelay = "stonith_delay"
 
-// compare notes what is not as here, and logs what has changed since the last time.
+// compare records which settings of p differ from those of this node, and logs each change.
 func (x *Exchange) compare(p *roster.Peer, theirs string) {
 	was := p.Report
 	p.Report.Differences, p.Report.DelaysFencing = nil, false
@@ -112,12 +111,12 @@ func (x *Exchange) describeDrift(p *roster.Peer, d roster.Difference, here strin
 		fmt.Sprintf("correct it on %s or %s, then run \"systemctl reload heartbeat\" (or \"heartbeat -r\") there", us, p.Name)
 }
 
-// onOneOnly: a node has a haext.cf, and the other has none, or nothing in it that must be equal.
+// onOneOnly returns the remedy if only one of two nodes has haext.cf settings that must be equal.
 func onOneOnly(has, lacks string) string {
 	return fmt.Sprintf("%s has no such file, or none of its settings; copy it from %s to %s, then run \"systemctl reload heartbeat\" (or \"heartbeat -r\") there", lacks, has, lacks)
 }
 
-// sameKeys begins the word in fieldSame that has the fingerprints of a node's keys.
+// sameKeys begins the entry of FieldSame that has the fingerprints of a node's keys.
 const sameKeys = " keys="
 
 func (x *Exchange) keysWord() string {
@@ -136,6 +135,7 @@ func readFingerprints(same string) []string {
 	return strings.Split(word, ",")
 }
 
+// HoldingsWord returns the entry of FieldSame that shows whether an edit of haresources is still being applied.
 func (x *Exchange) HoldingsWord() string {
 	switch {
 	case len(x.cfg.Groups) > 0 && x.cfg.Groups[0].IDs == nil:

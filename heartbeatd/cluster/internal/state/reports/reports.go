@@ -23,17 +23,15 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file answers where a group runs, by the reports of the other nodes.
-
 // Policy is what this package needs of policy.Policy, which documents the methods.
 type Policy interface {
 	ReportsRunning(p *roster.Peer, g int) bool
 }
 
-// Exchange reads the reports of the peers.
+// Exchange reads the reports of the peers, and builds parts of this node's report.
 type Exchange struct {
 	LastSent string
-	RepeatAt time.Time // told again then, whether it has changed or not
+	RepeatAt time.Time // The report is sent again at this time, even if it has not changed.
 
 	cfg      *settings.Config
 	clock    *model.Clock
@@ -55,14 +53,14 @@ func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *life
 
 const (
 	FieldRuns     = "hbd_runs" // a letter for each group, in the order of haresources
-	FieldTroubles = "hbd_ails" // what is wrong there with what runs
-	FieldSame     = "hbd_same" // what must be equal (agree.go)
+	FieldTroubles = "hbd_ails" // the problems of the sender
+	FieldSame     = "hbd_same" // the settings that must be equal on all nodes (drift.go)
 
 	Interval = 5 * time.Second
 )
 
-// StoppedElsewhere: every other node is dead and recovered, or has read the same haresources and
-// says that it does not run group g. A real node never says so.
+// StoppedElsewhere reports whether every peer either runs nothing, or has the same haresources and reports that it does not run
+// group g. Heartbeat 3.0.6 never reports that.
 func (x *Exchange) StoppedElsewhere(g int) bool {
 	for _, p := range x.roster.Others {
 		switch {
@@ -113,7 +111,7 @@ const FieldAbsent = "hbd_absent"
 
 const FieldBackups = "hbd_backups"
 
-// NoteServes remembers when p began and stopped to serve.
+// NoteServes records when p began and stopped serving.
 func (x *Exchange) NoteServes(p *roster.Peer) {
 	serves := x.Serves(p)
 	if p.Serves && !serves {
@@ -124,7 +122,7 @@ func (x *Exchange) NoteServes(p *roster.Peer) {
 	p.Serves = serves
 }
 
-// Serves: groups run on p, or something of them may, by its own word.
+// Serves reports whether a part of any group may run on p, according to its own report. p may be this node.
 func (x *Exchange) Serves(p *roster.Peer) bool {
 	runs := p.Report.Runs
 	if p == x.roster.Self {
@@ -174,7 +172,7 @@ func (x *Exchange) LeftBy(p *roster.Peer) []string {
 	return slices.DeleteFunc(ids, func(id string) bool { return id == "" })
 }
 
-// SamePerGroup is the word in fieldSame by which a node announces Config.PerGroup.
+// SamePerGroup is the entry of FieldSame by which a node announces Config.PerGroup.
 const SamePerGroup = "failover=per-group"
 
 const FieldProofs = "hbd_proofs"

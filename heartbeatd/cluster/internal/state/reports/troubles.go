@@ -17,10 +17,10 @@ const (
 	maxTrouble  = model.MaxText
 )
 
-// FieldKinds has KIND:SUBJECT for each entry of fieldAils, with a | between them.
+// FieldKinds has KIND:SUBJECT for each entry of FieldTroubles, with a | between them.
 const FieldKinds = "hbd_kinds"
 
-// FieldParts has the lengths of the parts of each entry of fieldAils, with a | between them.
+// FieldParts has the lengths of the parts of each entry of FieldTroubles, with a | between them.
 const FieldParts = "hbd_parts"
 
 func WriteTroubles(list []model.Trouble) string {

@@ -29,12 +29,12 @@ func (r *Roster) LogLate(p *Peer) {
 	}
 }
 
-// InitdeadEnd is when its time is over. It counts from the start, or from when there was a network.
+// InitdeadEnd returns when initdead expires. It counts from the start, or from when the network came up.
 func (r *Roster) InitdeadEnd() time.Time {
 	return r.ListeningSince(r.clock.Started).Add(r.cfg.Initdead)
 }
 
-// ListeningSince is since when somebody could have been heard, of a time from which his silence counts.
+// ListeningSince returns from, or the time when the network came up if that is later. Silence counts only from then.
 func (r *Roster) ListeningSince(from time.Time) time.Time {
 	if r.NoNetworkAt.After(from) {
 		return r.NoNetworkAt
@@ -42,9 +42,8 @@ func (r *Roster) ListeningSince(from time.Time) time.Time {
 	return from
 }
 
-// Deadline is when a member will be declared dead if nothing comes; zero: never.
-// Silence is measured from its last status against the dead time that it announced
-// itself; until communication is up, initdead counts for all (heartbeat-wire 11).
+// Deadline returns when p will be declared dead if it stays silent, or zero for never. Silence is measured from its last status
+// against the deadtime that p has announced. Until communication is up, initdead applies (heartbeat-wire 11).
 func (r *Roster) Deadline(p *Peer) time.Time {
 	if p.DeclaredDead() || (p.Ping && p.Status == model.StatusDead) {
 		return time.Time{}
@@ -75,7 +74,7 @@ func (r *Roster) Deadline(p *Peer) time.Time {
 	return model.Later(at, p.GraceUntil)
 }
 
-// LinkTimeout: a link is dead when nothing came in on it for the dead time of its node.
+// LinkTimeout returns how long a link of p may be silent before it is dead.
 func (r *Roster) LinkTimeout(p *Peer) time.Duration {
 	switch {
 	case p.Ping:
@@ -98,8 +97,8 @@ func (r *Roster) LinkDeadlines(p *Peer, t *model.Earliest) {
 	}
 }
 
-// maxGraces bounds how often our own pauses excuse the same silence: a loop that is
-// always late reads its packets all the same.
+// maxGraces bounds how often suspensions of this node excuse the same silence of a peer. An event loop that is always late still
+// reads its packets.
 const maxGraces = 3
 
 // DeadtimeApplies reports whether the silence of p is measured against deadtime. Until then, initdead applies.
@@ -135,8 +134,7 @@ func (r *Roster) GrantGrace(gap time.Duration) {
 	}
 }
 
-// OwnDeadtime is our deadtime as told to others: raised for the first seconds, in
-// which a starting machine is slow.
+// OwnDeadtime returns the deadtime of this node. It is raised for the first seconds, because a booting machine is slow.
 func (r *Roster) OwnDeadtime() time.Duration {
 	if !r.StartupEnd.IsZero() {
 		return r.cfg.Deadtime + model.StartupMargin
@@ -144,7 +142,7 @@ func (r *Roster) OwnDeadtime() time.Duration {
 	return r.cfg.Deadtime
 }
 
-// AnnouncedDeadtime is the dead time to announce, raised while we are about to restart.
+// AnnouncedDeadtime returns the deadtime to send to the peers. It is raised before a reload.
 func (r *Roster) AnnouncedDeadtime() time.Duration {
 	if r.AnnouncesReload {
 		return r.OwnDeadtime() + model.ReloadMargin

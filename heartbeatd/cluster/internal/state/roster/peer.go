@@ -17,7 +17,7 @@ import (
 type FenceTarget struct {
 	fencing.Target
 	FencedAt  time.Time // when this node fenced it in its current death; zero: it did not
-	HeardAt   time.Time // If it is after fencedAt, the first status since then arrived at this time.
+	HeardAt   time.Time // If it is after FencedAt, the first status since then arrived at this time.
 	FencedGen uint64    // the incarnation that was fenced; 0: it was never heard
 	Targets   []string  // the nodes that it is fencing, according to its last status
 
@@ -36,32 +36,32 @@ type Peer struct {
 
 	UUID       [16]byte
 	HasUUID    bool
-	Heartbeatd bool // runs this program: it marks its messages
+	Heartbeatd bool // It runs heartbeatd: its messages have model.FieldHeartbeatd.
 
 	Status        model.Status
-	Announced     bool   // its status was told to scripts and clients
+	Announced     bool   // Scripts and clients have been notified of its status.
 	DeclaredGen   uint64 // its generation when it was last declared dead
 	ReportSeq     uint64 // number of its newest report: older ones that arrive later are ignored
 	StatusSeq     uint64 // number of its newest status
-	FormerSeq     uint64 // and of the one before
+	FormerSeq     uint64 // number of the status before that
 	LastStatus    time.Time
-	RestartedAt   time.Time     // when it was seen to begin a new run
-	ActiveAt      time.Time     // since when it is active, without the time in maintenance
-	MaintenanceAt time.Time     // that began then
-	HeardAt       time.Time     // when something came that was not there before, a status or not
+	RestartedAt   time.Time     // when its new incarnation was first seen
+	ActiveAt      time.Time     // since when it is active, not counting time in maintenance mode
+	MaintenanceAt time.Time     // since when maintenance mode has suspended that count
+	HeardAt       time.Time     // when its last new packet of any type arrived
 	Deadtime      time.Duration // its announced deadtime; 0 before its first status
-	GraceUntil    time.Time     // after a pause of our own: not declared dead before
-	Graces        int           // pauses of our own since its last status
+	GraceUntil    time.Time     // After a suspension of this node, it is not declared dead before this time.
+	Graces        int           // suspensions of this node since its last status
 	Links         []Link
 
-	NextClaimAt time.Time // that a group is ours and not p's: not again before
+	NextClaimAt time.Time // This node does not repeat a claim of ownership to it before this time.
 
 	Report           Report
-	Serves           bool      // something runs there, as it told last
-	BeganAt          time.Time // since when
-	StoppedAt        time.Time // when that ended
-	GivesWay         bool      // Its last status says that it resets itself (giveway.go).
-	KnowsMaintenance bool      // it tells whether it is in maintenance
+	Serves           bool      // Its last report shows a group that may run.
+	BeganAt          time.Time // when Serves last became true
+	StoppedAt        time.Time // when Serves last became false
+	GivesWay         bool      // Its last status says that it resets itself (selfstop.Guard.GiveWay).
+	KnowsMaintenance bool      // It reports whether it is in maintenance mode.
 	Fencing          FenceTarget
 
 	Pieces       transport.Assembler
@@ -71,7 +71,7 @@ type Peer struct {
 	Stopped  StoppedReport
 	Claims   Claims
 	Unclean  UncleanRestart
-	Previous Incarnation // the run before this one, if we knew it
+	Previous Incarnation // its previous incarnation, if known
 }
 
 type Incarnation struct {
@@ -100,16 +100,16 @@ func (p *Peer) FencedHere() bool {
 // FencePending reports whether a fence operation against p runs or waits.
 func (p *Peer) FencePending() bool { return p.Fence() != nil }
 
-// FencedByOther: the word of its reset still holds, nothing was heard from it since.
+// FencedByOther reports whether another node has reported fencing p, and no status of p has arrived since.
 func (p *Peer) FencedByOther() bool {
 	at := p.Claims.Groups.FencedAt
 	return !at.IsZero() && !p.LastStatus.After(at)
 }
 
-// Alive: it is a member as far as we know.
+// Alive reports whether p has been heard and is not dead.
 func (p *Peer) Alive() bool { return p.WasHeard() && p.Status != model.StatusDead }
 
-// DeclaredDead: it was dead, and has not been heard since.
+// DeclaredDead reports whether p has been declared dead and has not returned since.
 func (p *Peer) DeclaredDead() bool { return p.State().Dead() }
 
 func (p *Peer) Active() bool { return p.WasHeard() && p.Status == model.StatusActive }
@@ -191,7 +191,7 @@ func (p *Peer) NoteKey(keys *message.Keys, info message.Info) {
 // AwaitsBoot reports whether this node has powered p on, and has not heard it since.
 func (p *Peer) AwaitsBoot() bool { return !p.Ping && p.Fencing.Booting() }
 
-// Unmanaged: p's services go on without heartbeat.
+// Unmanaged reports whether the daemon of p was stopped in maintenance mode, and has left its services running.
 func (p *Peer) Unmanaged() bool { return p.Report.Maintenance.Left }
 
 // HeardBeside reports whether p was heard on another link well after it was last heard on l. Then l has failed, and not p.
@@ -204,10 +204,10 @@ func (p *Peer) HeardBeside(l *Link, margin time.Duration) bool {
 	return false
 }
 
-// InMaintenance: p keeps its hands off.
+// InMaintenance reports whether p has reported maintenance mode.
 func (p *Peer) InMaintenance() bool { return p.Report.Maintenance.On() }
 
-// Unfenced: p is dead, and may run something all the same.
+// Unfenced reports whether p is dead but may still run groups. An unmanaged peer does not count.
 func (p *Peer) Unfenced() bool {
 	return p.State().Unfenced() && !p.Unmanaged()
 }

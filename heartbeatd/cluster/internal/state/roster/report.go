@@ -10,19 +10,19 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 )
 
-// GroupClaims is what a peer said of each group.
+// GroupClaims is what a peer has reported about each group.
 type GroupClaims struct {
 	Held, Took, Away, Failed, Claims []bool
 	Others                           []bool    // it has the group in its haresources, and does not hold it
 	Offers                           []string  // to which node the group is reserved
-	FencedAt                         time.Time // another node said that it was reset, before we saw it die
+	FencedAt                         time.Time // when another node reported fencing it, before this node declared it dead
 }
 
 // Claims is what a peer has reported about its resources. The policy reads the reports, and decides how much of
 // them stays valid when the peer's state changes.
 type Claims struct {
 	Known    bool // The current incarnation has sent a report, and no partition has ended since.
-	Stable   bool // The peer has said that none of its resources are in transition.
+	Stable   bool // The peer has reported that none of its resources are in transition.
 	Holds    model.Class
 	Took     model.Class // A heartbeatd peer holds these classes because it has declared this node dead.
 	Failed   []string    // These are the keys of the groups that a heartbeatd peer could not start.
@@ -31,36 +31,36 @@ type Claims struct {
 	Groups   GroupClaims
 }
 
-// Report is what a node of ours told.
+// Report has the fields that a heartbeatd peer adds to Heartbeat's messages.
 type Report struct {
 	Due time.Time // A peer that has sent no report by this time runs a release without reports.
 
-	Seq           uint64          // of the message that had it
-	At            time.Time       // when that came
-	Runs          string          // "": its haresources is another one, the letters mean nothing here
-	Troubles      []model.Trouble // without a node
+	Seq           uint64          // the sequence number of the message
+	At            time.Time       // when the message arrived
+	Runs          string          // a letter for each group; empty if unknown, or if its haresources differs
+	Troubles      []model.Trouble // Their field Node is not set.
 	Differences   []Difference
 	Maintenance   maintenance.Mode
-	SendsAlerts   bool // people are told of changes there
+	SendsAlerts   bool // it has Config.Alerts
 	DelaysFencing bool // it has a FenceDelay
 
 	PerGroup     bool // it has Config.PerGroup
 	PlacesGroups bool // its last report lists single groups
 
 	Keys        []string // These are the fingerprints of its keys, or nil if it does not report them.
-	Absent      []string // These are the words of fieldAbsent.
+	Absent      []string // These are the entries of reports.FieldAbsent.
 	RunsAny     bool     // It runs a group of its own haresources.
 	OpenEdit    bool     // It may run resources that belong to none of its lines.
 	Unchecked   bool     // It has not yet checked whether it could serve.
 	LeftRunning []string // These resources kept running when its daemon was stopped in maintenance mode.
 
-	NoSettings bool // it tells nothing of its haext.cf
+	NoSettings bool // It sends no digest of its haext.cf.
 
 	Backups string
 	Proofs  string
 }
 
-// Difference is a word of another node's field that does not fit this node.
+// Difference is an entry of a peer's reports.FieldSame that does not match this node.
 type Difference struct{ Name, Value string }
 
 // These fields list groups by their token. They are in every status and report unless they are empty, so a node knows

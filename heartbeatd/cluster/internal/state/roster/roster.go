@@ -24,7 +24,7 @@ import (
 type Roster struct {
 	Self            *Peer
 	Nodes           []*Peer // normal nodes in the order of ha.cf, self included
-	Others          []*Peer // and without
+	Others          []*Peer // Nodes without Self
 	Pings           []*Peer
 	ByName          map[string]*Peer
 	KeepaliveAt     time.Time // The next heartbeat is sent at this time.
@@ -70,12 +70,12 @@ func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *life
 	return r
 }
 
-// fenceValidity is how long a reset tells that a node does nothing. It may boot behind the same
-// broken links, where we do not hear it, and have its drbd connected and lost again; hardly a machine
-// does that sooner. A promotion that is tried again and again should not reset it each time.
+// fenceValidity is how long a fenced node is known to run nothing. Later it may have booted unnoticed behind the same broken
+// links, and its DRBD may have connected and disconnected again; hardly any machine does that sooner. Without this period, every
+// retry of a promotion would fence it again.
 const fenceValidity = 10 * time.Second
 
-// JustFenced: p is dead, was reset since, and cannot have booted since.
+// JustFenced reports whether this node has fenced the dead node p so recently that it cannot have booted.
 func (r *Roster) JustFenced(p *Peer) bool {
 	return p.DeclaredDead() && p.FencedHere() && r.clock.Now.Sub(p.Fencing.FencedAt) < fenceValidity
 }
@@ -88,19 +88,19 @@ func (r *Roster) OtherNode(name string) *Peer {
 	return nil
 }
 
-// StateOn is what p told of a group; GroupStopped also stands for nothing.
+// StateOn returns the state of group i that p has last reported, or GroupStopped if it has reported none.
 func (r *Roster) StateOn(p *Peer, i int) model.GroupState {
 	if runs := p.Report.Runs; runs != "" {
 		return model.GroupState(max(strings.IndexByte(model.GroupLetters, runs[i]), 0))
 	}
-	// An earlier release tells only what failed, and so does one with another haresources.
+	// A peer with an earlier release or a different haresources reports only its failed groups.
 	if slices.Contains(p.Claims.Failed, r.cfg.Groups[i].Key) || i < len(p.Claims.Groups.Failed) && p.Claims.Groups.Failed[i] {
 		return model.GroupFailed
 	}
 	return model.GroupStopped
 }
 
-// ClassAt is what group g is to p: local or foreign.
+// ClassAt returns whether group g is local or foreign to p.
 func (r *Roster) ClassAt(p *Peer, g int) model.Class {
 	if r.cfg.Groups[g].Home == p.Name {
 		return model.HoldLocal
@@ -108,8 +108,8 @@ func (r *Roster) ClassAt(p *Peer, g int) model.Class {
 	return model.HoldForeign
 }
 
-// AcceptReport remembers the number of the newest resource report: reports are
-// absolute, so one that arrives behind a newer one says nothing any more.
+// AcceptReport reports whether m is the newest resource report of p, and records its number. Each report is complete, so one that
+// arrives after a newer one is obsolete.
 func (r *Roster) AcceptReport(p *Peer, m *message.Message) bool {
 	seq, err := transport.HexField(m, "seq")
 	if err != nil || seq < p.ReportSeq && !r.cfg.Mutated(mutation.BelieveOldNumbers) {
@@ -126,7 +126,7 @@ func IndexOf(p *Peer) (node int, ok bool) {
 	return p.Index, true
 }
 
-// Other is the other one of two nodes; nil: there is none.
+// Other returns the first peer, which is the only one in a cluster of two nodes, or nil.
 func (r *Roster) Other() *Peer {
 	if len(r.Others) == 0 {
 		return nil
@@ -143,9 +143,9 @@ func (r *Roster) PingNodesUp() (alive int) {
 	return alive
 }
 
-// MayHaveReturned: p was left running, and has not proved itself to this run: the word may be of an earlier one. It may have been
-// started since, have reset this node and taken everything, and be behind a cut now. Who has fencing does not want to find that
-// out by starting a group.
+// MayHaveReturned reports whether the record that p is unmanaged may be outdated, because p has not answered this incarnation's
+// challenge. p may since have restarted, fenced this node and taken all groups, and be partitioned now. A cluster with fencing
+// must not risk a start then.
 func (r *Roster) MayHaveReturned(p *Peer) bool { return r.cfg.Fencing && p.Unmanaged() && !p.Proved() }
 
 func (r *Roster) MaintenanceText(p *Peer) string {
@@ -156,7 +156,7 @@ func (r *Roster) MaintenanceText(p *Peer) string {
 	return m.Describe(p.Name)
 }
 
-// WithoutMaintenance is the living nodes that do not tell whether they are in maintenance: Heartbeat 3.0.6, or an earlier release.
+// WithoutMaintenance lists the live peers that do not support maintenance mode: Heartbeat 3.0.6, or an earlier release.
 func (r *Roster) WithoutMaintenance() (names []string) {
 	for _, p := range r.Others {
 		if p.Alive() && !p.KnowsMaintenance {
@@ -166,13 +166,13 @@ func (r *Roster) WithoutMaintenance() (names []string) {
 	return names
 }
 
-// MayRunOn: p may run group g, as far as it told.
+// MayRunOn reports whether the last report of p leaves it possible that p runs group g.
 func (r *Roster) MayRunOn(p *Peer, g int) bool {
 	s := r.StateOn(p, g)
 	return p.Report.Runs == "" || s != model.GroupStopped && s != model.GroupFailed
 }
 
-// Allowed: p may have group i at all.
+// Allowed reports whether "prefer ... only" permits group i on p.
 func (r *Roster) Allowed(p *Peer, i int) bool {
 	g := &r.cfg.Groups[i]
 	return !g.Only || p.Name == g.Home || slices.Contains(g.Prefer, p.Name) || r.cfg.Mutated(mutation.Anywhere)
@@ -194,7 +194,7 @@ func (r *Roster) TooEarly(p *Peer, t string, m *message.Message) bool {
 	return true
 }
 
-// Sender finds the member by uuid, then by name exactly.
+// Sender returns the node that has sent m, by UUID and then by name, or nil.
 func (r *Roster) Sender(m *message.Message, src string) *Peer {
 	if u := m.Bin("srcuuid"); len(u) == 16 {
 		for _, p := range r.Nodes {
@@ -207,7 +207,7 @@ func (r *Roster) Sender(m *message.Message, src string) *Peer {
 	}
 	p := r.ByName[src]
 	if p == nil {
-		p = r.ByName[strings.ToLower(src)] // seen from real peers; ours are lower case
+		p = r.ByName[strings.ToLower(src)] // Heartbeat peers were seen to send upper case; the names here are lower case.
 	}
 	if p != nil && !p.Ping {
 		if u := m.Bin("srcuuid"); len(u) == 16 && p.HasUUID && !bytes.Equal(p.UUID[:], u) {

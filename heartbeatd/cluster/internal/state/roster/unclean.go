@@ -6,12 +6,12 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 )
 
-// reportTimeout is how long the new run may take to say what it holds.
+// reportTimeout is how long a new incarnation may take to report what it holds.
 const reportTimeout = 30 * time.Second
 
 // UncleanRestart records what an earlier incarnation of a peer may have left running without the current one knowing it.
 type UncleanRestart struct {
-	Classes model.Class // These are seen from the peer. HoldNone means that there is no doubt.
+	Classes model.Class // These are seen from the peer. HoldNone means that nothing was left running.
 	Gen     uint64      // This is the last incarnation that may have left them.
 	Until   time.Time   // The current incarnation must have reported them by this time.
 }
@@ -25,7 +25,7 @@ func (p *Peer) NoteRestart(now time.Time) {
 	}
 }
 
-// leftRunningBy is what the run of p that has just ended may have left running, in p's own words.
+// leftRunningBy returns the classes, as seen from p, that its previous incarnation may have left running.
 func leftRunningBy(p *Peer) (cl model.Class, gen uint64) {
 	r := &p.Claims
 	cl, gen = p.Unclean.Classes, p.Unclean.Gen
@@ -38,7 +38,7 @@ func leftRunningBy(p *Peer) (cl model.Class, gen uint64) {
 	ended := r.Holds
 	switch {
 	case p.Status == model.StatusDead, !r.Known && p.Status == model.StatusActive:
-		ended = model.HoldAll // it may have taken over what it believed lost; or it never told
+		ended = model.HoldAll // It may have taken over during a partition, or it has never reported.
 	case ended == model.HoldNone && r.MayHold && cl == model.HoldNone:
 		ended = model.HoldAll // it was releasing
 	}

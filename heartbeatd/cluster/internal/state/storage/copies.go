@@ -14,8 +14,6 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file connects the node with package copies, and collects the evidence for DRBD's fence-peer handler.
-
 // claimTimeout is how long a Primary waits for a live peer to bar itself before it requests the witness's vote instead.
 const claimTimeout = 2 * time.Second
 

@@ -10,16 +10,14 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
-// This file collects the evidence for the question "could a takeover by this node lose acknowledged data?".
-
-// DataLoss is the answer of package arbiter for one or more mirrors. The zero value means no.
+// DataLoss says whether a failover to this node could lose acknowledged writes of one or more mirrors. The zero value means no.
 type DataLoss struct {
 	Answer arbiter.Risk `json:"answer"`         // no, unknown or yes
 	Text   string       `json:"text,omitempty"` // It gives the reason, and says since when writes are at risk.
 	Since  time.Time    `json:"since,omitzero"` // It is zero if that was before the daemon started.
 }
 
-// noteReplication remembers until when each mirror was connected. It precedes every change of n.mirrors.
+// noteReplication remembers until when each mirror was in sync. It precedes every change of st.Mirrors.
 func (st *State) noteReplication() {
 	if st.replicatedAt == nil {
 		st.replicatedAt = map[string]time.Time{}

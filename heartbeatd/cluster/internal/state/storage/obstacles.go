@@ -10,14 +10,11 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 )
 
-// This file applies arbiter.Copy.Cedes. Without it, a preferred node with a stale copy would hold a group that only its
-// peer can start.
-
 // CopyObstacle returns why a mirror of group g cannot be promoted without the peer, or "" if it can or the peer is there.
 // After a revert, the peer's heartbeats are not enough: only its DRBD can tell which copy is newer.
 func (st *State) CopyObstacle(g int) string { return st.ExplainCopy(arbiter.ThisNode, g).Text }
 
-// ExplainCopy calls this node self. It offers no way to lose data while the peer is booting.
+// ExplainCopy is CopyObstacle with self as the name of this node. While the peer boots, it suggests nothing that loses data.
 func (st *State) ExplainCopy(self string, g int) model.Trouble {
 	why, resource := st.copyReason(g)
 	if why == "" {
@@ -91,8 +88,9 @@ func (st *State) CannotServe() (why string) {
 	return why
 }
 
-// LeftToPeer returns a mirror because of which this node leaves group g to its live peer, or nil. A contested group is only
-// left where it already runs, because a barred peer before 0.4.0 would start it.
+// LeftToPeer returns a mirror because of which this node leaves group g to its live peer (arbiter.Copy.Cedes), or nil. Otherwise
+// a preferred node with a stale copy would hold a group that only its peer can start. A contested group is only left where it
+// already runs, because a barred peer before 0.4.0 would start it.
 func (st *State) LeftToPeer(g int) *copies.Mirror {
 	for _, m := range st.Tracked() {
 		p := st.roster.Other()

@@ -102,7 +102,7 @@ func (st *State) PeerBarred() bool {
 	return st.Copies != nil && st.HasPrimary()
 }
 
-// PeerConnected: a mirror is connected, and with two nodes there is only one that it can be connected with.
+// PeerConnected reports whether DRBD is connected to the peer. Only with two nodes does a connection identify that peer.
 func (st *State) PeerConnected() bool {
 	return len(st.roster.Nodes) == 2 && !st.cfg.Mutated(mutation.ShootWhoAnswers) && slices.ContainsFunc(st.Mirrors, mirror.MirrorView.Connected)
 }

@@ -10,13 +10,11 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file takes changed lines no_quorum and witness of haext.cf (haext 2.2). The others wait for a lost node by what it
-// told them, and ask the same witness. So the old lines hold until all nodes hear each other; meanwhile this node tells what
-// is true of both.
-
+// PendingText is the warning while ApplyChange waits.
 const PendingText = "the changed no_quorum and witness settings of haext.cf take effect when all nodes are in contact; until then the old settings apply"
 
-// promise is what the others may rely on if this node is lost now: it stops everything, and in which time.
+// promise returns the policy and stop time on which the peers may rely if they lose this node now. While a change is pending, it
+// holds for both the old and the new settings.
 func (vt *Tally) promise() settings.Quorum {
 	q := vt.cfg.Quorum
 	shortest := q.Time
@@ -30,14 +28,14 @@ func (vt *Tally) promise() settings.Quorum {
 	return q
 }
 
-// LeavesWitness: another one is to be asked. Two witnesses have two votes: nobody may ask for one before both nodes have
-// the same again.
+// LeavesWitness reports whether a pending change replaces the witness. Two witnesses would give two votes, so neither node may
+// request a vote until both use the same witness again.
 func (vt *Tally) LeavesWitness() bool {
 	next, is := vt.cfg.NextQuorum, vt.cfg.Quorum.Witness
 	return next != nil && is != "" && next.Witness != "" && next.Witness != is
 }
 
-// allHear: all nodes hear each other, and know what this run has promised.
+// allHear reports whether every peer is in contact with this node, and has received the promise of this incarnation.
 func (vt *Tally) allHear() bool {
 	return !slices.ContainsFunc(vt.roster.Others, func(p *roster.Peer) bool {
 		if vt.Configured() && !vt.Of(p).unsupported {
@@ -47,6 +45,8 @@ func (vt *Tally) allHear() bool {
 	})
 }
 
+// ApplyChange applies changed no_quorum and witness lines (haext 2.2) once all nodes are in contact. Until then the old lines
+// hold, because the peers rely on the announced stop time and must use the same witness.
 func (vt *Tally) ApplyChange() {
 	next := vt.cfg.NextQuorum
 	if next == nil {

@@ -9,13 +9,13 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// confirmed is when this node sent its last status that enough of the others got.
+// confirmed returns when this node sent the last status that enough peers for a majority have confirmed.
 func (vt *Tally) confirmed() time.Time {
 	return vt.confirmedBy(func(*roster.Peer) bool { return true })
 }
 
 func (vt *Tally) confirmedBy(counts func(*roster.Peer) bool) time.Time {
-	at := make([]time.Time, 0, 8) // on the stack: this is asked at each step
+	at := make([]time.Time, 0, 8) // This stays on the stack, because every step calls the function.
 	for _, p := range vt.roster.Others {
 		switch {
 		case counts(p):
@@ -30,23 +30,24 @@ func (vt *Tally) confirmedBy(counts func(*roster.Peer) bool) time.Time {
 	return quorum.Confirmed(at)
 }
 
-// majority: more than half of all nodes have heard this one within deadtime.
+// majority reports whether more than half of all nodes have recently received a status of this node.
 func (vt *Tally) majority() bool { return vt.Fresh(vt.confirmed()) }
 
-// majorityStays: the same, without nodes that have left. They grant nothing any more, and two nodes that do not hear each
-// other may both have been heard by one.
+// majorityStays is majority without the nodes that have shut down. They grant no more claims, and one of them may have confirmed
+// two nodes that have no contact with each other.
 func (vt *Tally) majorityStays() bool {
 	return vt.Fresh(vt.confirmedBy(func(p *roster.Peer) bool { return !p.ShutDown() || vt.cfg.Mutated(mutation.CountWhoLeft) }))
 }
 
-// majorityIsAsked: the same, without nodes that are lost, either. Their last word counts for a while, but no claim goes to them:
-// only two majorities of nodes that are asked have one in common, which grants a group once.
+// majorityIsAsked is majorityStays without dead nodes. Their last confirmation stays fresh for a while, but they get no claims.
+// Only majorities of nodes that get the claims are sure to share a node, which grants each group once.
 func (vt *Tally) majorityIsAsked() bool {
 	return vt.Fresh(vt.confirmedBy(func(p *roster.Peer) bool {
 		return (!p.ShutDown() || vt.cfg.Mutated(mutation.CountWhoLeft)) && !p.DeclaredDead()
 	}))
 }
 
+// Fresh reports whether at is less than deadtime plus the startup margin ago.
 func (vt *Tally) Fresh(at time.Time) bool {
 	return !at.IsZero() && vt.clock.Now.Sub(at) < vt.cfg.Deadtime+model.StartupMargin
 }

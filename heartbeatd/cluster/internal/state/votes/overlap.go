@@ -40,7 +40,7 @@ func (vt *Tally) Outvotes(p *roster.Peer) bool {
 		return false
 	case !p.DeclaredDead():
 		return vt.overlaps(p, p.Report.Runs, p.Report.Seq)
-	case p.Report.Runs == "": // Its haresources differs, so any of its groups may have a resource of ours.
+	case p.Report.Runs == "": // Its haresources differs, so any of its groups may have a resource that runs here.
 		return p.Report.RunsAny && p.RunsNothing() && vt.groups.RunsSomething()
 	}
 	for g := range vt.groups.Here {
@@ -52,7 +52,7 @@ func (vt *Tally) Outvotes(p *roster.Peer) bool {
 }
 
 // NeedsVote reports whether this node must stay alone, because p may run one of its groups. After both nodes have returned
-// to the state both, nothing would show which of them had won.
+// to quorum.Both, nothing would show which of them had won.
 func (vt *Tally) NeedsVote(p *roster.Peer) bool {
 	if vt.OverlapEvidence(p).Decide() != arbiter.Outvotes {
 		return false
@@ -66,7 +66,7 @@ func (vt *Tally) NeedsVote(p *roster.Peer) bool {
 	return contested || vt.Outvotes(p) || p.Report.Seq <= vt.Of(p).Overlap.StartedAfter && !sendsNone
 }
 
-// overlaps reports whether message seq of p, whose fieldRuns is runs, shows p starting or running a group that runs here.
+// overlaps reports whether message seq of p, whose reports.FieldRuns is runs, shows p starting or running a group that runs here.
 func (vt *Tally) overlaps(p *roster.Peer, runs string, seq uint64) bool {
 	if len(runs) != len(vt.groups.Here) || seq <= vt.Of(p).Overlap.StartedAfter {
 		return false

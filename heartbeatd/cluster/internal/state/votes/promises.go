@@ -9,19 +9,17 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file keeps over a restart what the other nodes said they would do when they are cut off (no_quorum). A node that
-// starts behind a cut would else wait for them by its own lines, and take what they go on with.
-
-// Promise is that of one node.
+// Promise is what a node has announced that it does when it loses quorum. Its peers persist it. Otherwise a peer that starts
+// during a partition would wait according to its own settings, and take over groups that still run.
 type Promise struct {
 	Keeps  bool          `json:"keeps"`     // it stops nothing: no_quorum freeze, or maintenance
-	Within time.Duration `json:"within_ns"` // else everything, in this time
+	Within time.Duration `json:"within_ns"` // otherwise it stops all groups within this time
 }
 
-// HasStopped: a lost node has stopped everything by now, since it had to.
+// HasStopped reports whether the lost node p must have stopped all its groups by now.
 func (vt *Tally) HasStopped(p *roster.Peer) bool { return vt.clock.Due(vt.StoppedBy(p)) }
 
-// StoppedBy is when that is certain; zero: never.
+// StoppedBy returns when the lost node p is certain to have stopped its groups, or zero for never.
 func (vt *Tally) StoppedBy(p *roster.Peer) time.Time {
 	switch {
 	case vt.Of(p).Off != arbiter.MayRun:
@@ -51,7 +49,7 @@ func (vt *Tally) RecallPromise(p *roster.Peer, promise Promise) {
 	vt.Of(p).keepsGroups, vt.Of(p).stopTime = promise.Keeps, promise.Within
 }
 
-// RememberPromises tells the daemon after a change.
+// RememberPromises has the daemon persist the promises of the peers if one has changed.
 func (vt *Tally) RememberPromises() {
 	changed := false
 	for _, p := range vt.roster.Others {

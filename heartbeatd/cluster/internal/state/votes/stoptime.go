@@ -7,10 +7,7 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file stops everything on a node that is cut off (no_quorum stop). When all has stopped the daemon executes itself
-// again and waits, as after a boot, for the others or for the vote. What does not stop in time takes the machine down.
-
-// stopExtension gives a reload reloadMargin more stop time, because no heartbeat is confirmed between the two incarnations.
+// stopExtension gives a reload model.ReloadMargin more stop time, because no heartbeat is confirmed between the two incarnations.
 // The node may use that time only if its peers wait for it. So the old incarnation ends only after they have confirmed a
 // status that announces it, and the new one announces it until they have confirmed one of its own.
 type stopExtension struct {
@@ -18,12 +15,12 @@ type stopExtension struct {
 	from        time.Time // After a reload, the stop time counts from here. It is never later than the start.
 }
 
-// PersistedConfirmation is what the next run of the daemon has to know, if this one is killed; zero: nothing.
+// PersistedConfirmation returns the time from which the next incarnation counts the stop time if this one is killed, or zero.
 func (vt *Tally) PersistedConfirmation() (at time.Time) {
 	switch {
 	case !vt.Configured():
 	case vt.PeerLacksSupport():
-		at = vt.clock.Now // nobody relies on its stop
+		at = vt.clock.Now // No peer relies on the stop of this node.
 	default:
 		at = vt.ConfirmedByPeer() // The next daemon does not report itself as exempt, so it gets no new stop time.
 	}
@@ -62,7 +59,8 @@ func (vt *Tally) Exempt() bool {
 	return vt.life.InMaintenance() || vt.Resumed.Equal(vt.LastConfirmed()) && vt.clock.Now.Before(vt.StopLimit())
 }
 
-// MustStop tells that others take what runs here when stopLimit is over. They do not if they know of the maintenance here.
+// MustStop reports whether the peers may take over the groups that run here after StopLimit. They do not if they know that this
+// node is in maintenance mode.
 func (vt *Tally) MustStop() bool {
 	if vt.cfg.Quorum.Policy != quorum.Stop || !vt.Enforced() || !vt.groups.RunsSomething() {
 		return false
@@ -70,11 +68,11 @@ func (vt *Tally) MustStop() bool {
 	return !vt.life.InMaintenance() || !vt.LastConfirmed().After(vt.life.Maintenance.Since)
 }
 
-// StopBegin is when the scripts must begin if they are to end in time.
+// StopBegin returns when the stop scripts must begin in order to end by StopLimit.
 func (vt *Tally) StopBegin() time.Time { return vt.StopLimit().Add(-vt.timeToStop()) }
 
-// timeToStop is what of the time of no_quorum is left for the scripts: before, the witness is asked. A node that has just
-// started counts as lost a little later.
+// timeToStop returns the part of the no_quorum time that is left for the stop scripts. The part before it is for requesting the
+// witness's vote, and allows for a newly started node being declared dead a little later.
 func (vt *Tally) timeToStop() time.Duration {
 	return min(vt.cfg.Quorum.Time*3/4, vt.cfg.Quorum.Time-model.StartupMargin-time.Second)
 }
@@ -90,13 +88,13 @@ func (vt *Tally) RestoreStopTime(confirmed time.Time, extended bool) {
 // RestartStopTime lets the stop time count from now.
 func (vt *Tally) RestartStopTime() { vt.stopTimeFrom = vt.clock.Now }
 
-// StopTime is how long after a packet that was confirmed all has stopped here.
+// StopTime returns how long after its last confirmed heartbeat this node must have stopped all groups.
 func (vt *Tally) StopTime() time.Duration { return vt.cfg.Deadtime + vt.cfg.Quorum.Time }
 
 // BeginStopTime is called in the first step.
 func (vt *Tally) BeginStopTime() {
 	if vt.stopTimeFrom.IsZero() {
-		vt.stopTimeFrom = vt.clock.Now // what is found running here has the time of no_quorum to stop
+		vt.stopTimeFrom = vt.clock.Now // Groups that are found running get the full stop time.
 	}
 	if vt.extension.from.After(vt.clock.Now) {
 		vt.extension.from = vt.clock.Now

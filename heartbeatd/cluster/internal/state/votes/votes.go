@@ -1,9 +1,9 @@
-// Package votes knows who hears whom, and from that whether this node has quorum and by when a lost peer has stopped
-// (no_quorum).
+// Package votes tracks which nodes receive each other's heartbeats, and from that whether this node has quorum and by when a lost
+// peer has stopped (no_quorum).
 //
-// A status counts as a sign of life only if its sender hears this node too. Each node promises to have stopped a fixed time
-// after its last heartbeat that was confirmed (stoptime.go). Its peers wait longer than that, from their last contact
-// (promises.go). If they did not, a takeover without fencing would overlap with the old owner. Package selfstop keeps the
+// A status counts as a sign of life only if its sender receives this node's too. With "no_quorum stop", each node promises to
+// have stopped a fixed time after its last confirmed heartbeat (stoptime.go). Its peers wait longer than that, from their last
+// contact (promises.go). Otherwise a failover without fencing would overlap with the old owner. Package selfstop keeps the
 // promise, and package failover relies on it.
 package votes
 
@@ -29,8 +29,6 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file collects the evidence about quorum (no_quorum of haext.cf) for package arbiter.
-
 // Policy is what this package needs of policy.Policy, which documents the methods.
 type Policy interface {
 	FailedClaims() []int
@@ -49,10 +47,10 @@ type Outlet interface {
 type Tally struct {
 	Resumed       time.Time // The stop time began again at this time.
 	byPeer        []Peer
-	stopTimeFrom  time.Time // the last status that others got, in a run before this one
+	stopTimeFrom  time.Time // the last confirmation of an earlier incarnation, or when the stop time began to apply
 	extension     stopExtension
 	remembered    []Promise // These are on disk.
-	pendingLogged bool      // it was said that changed lines of haext.cf wait
+	pendingLogged bool      // PendingText has been logged.
 
 	cfg       *settings.Config
 	clock     *model.Clock
@@ -78,27 +76,27 @@ func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *life
 		byPeer: make([]Peer, len(cfg.Nodes)+len(cfg.Ping)), remembered: make([]Promise, len(cfg.Nodes))}
 }
 
-// Peer is what a node of ours told about quorum.
+// Peer is what this node knows about the quorum state of one peer.
 type Peer struct {
-	unsupported bool // it tells nothing: an earlier release, or Heartbeat
+	unsupported bool // It sends no FieldQuorum: it lacks no_quorum, or runs an earlier release or Heartbeat.
 	generation  uint64
-	since       time.Time // its first status in this run
-	LastStatus  time.Time // its newest status
+	since       time.Time // when the first status of its incarnation arrived
+	LastStatus  time.Time // when its newest status arrived
 	seq         uint64    // number of the newest status that counted
 	hearsUs     bool
 
-	Confirmed   time.Time     // when we sent the last status that it counted
-	LastContact time.Time     // when its last status came that counted: also in an earlier run
-	stopTime    time.Duration // from sending one that was confirmed, it has stopped everything
+	Confirmed   time.Time     // when this node sent the last status that the peer has confirmed
+	LastContact time.Time     // when its last status that counted arrived, from any of its incarnations
+	stopTime    time.Duration // It has stopped all groups this long after sending its last confirmed status.
 
-	Known          bool // mind is of the present
+	Known          bool // State comes from its current incarnation.
 	State          quorum.Mind
-	ReachesWitness bool   // it hears the witness
-	Witness        string // that is this one
+	ReachesWitness bool
+	Witness        string // the witness that it uses
 	keepsGroups    bool   // it stops nothing: no_quorum freeze, or maintenance
-	Joined         bool   // both took part together in this run of ours
+	Joined         bool   // This incarnation has been in quorum.Both together with the peer.
 
-	DeadAt   time.Time               // noticed here
+	DeadAt   time.Time               // when this node declared it dead
 	Failover arbiter.FailoverVerdict // This verdict was last acted on.
 	Off      arbiter.OffProof
 	Overlap  overlap
@@ -115,14 +113,14 @@ func (v *Peer) Delayed(since, now time.Time) {
 	}
 }
 
-// Enforced: no_quorum has a meaning here, and every other node that was heard knows it.
+// Enforced reports whether no_quorum is configured here, and every peer that was heard supports it.
 func (vt *Tally) Enforced() bool { return vt.Configured() && !vt.PeerLacksSupport() }
 
 func (vt *Tally) Configured() bool {
 	return vt.cfg.Quorum.Policy != quorum.Ignore && !vt.cfg.NoResources && len(vt.roster.Nodes) > 1
 }
 
-// PeerLacksSupport: a node does not know these rules. It would neither stop nor wait for anybody.
+// PeerLacksSupport reports whether a peer does not apply no_quorum. It would neither stop its groups nor wait before a failover.
 func (vt *Tally) PeerLacksSupport() bool {
 	for _, p := range vt.roster.Nodes {
 		if vt.Of(p).unsupported {
@@ -132,9 +130,10 @@ func (vt *Tally) PeerLacksSupport() bool {
 	return false
 }
 
-// Returning: a dead node has begun a new run, and had no time yet to tell that it hears this one. Until then it counts as lost.
+// Returning reports whether the dead node p has a new incarnation that has had no time yet to confirm a heartbeat of this node.
+// Until it does, it counts as lost.
 func (vt *Tally) Returning(p *roster.Peer) bool {
-	reportedFirst := p.DeclaredDead() && !vt.Of(p).DeadAt.IsZero() && vt.Of(p).since.After(vt.Of(p).DeadAt) // See hearResets.
+	reportedFirst := p.DeclaredDead() && !vt.Of(p).DeadAt.IsZero() && vt.Of(p).since.After(vt.Of(p).DeadAt) // See readFenceReport in package pergroup.
 	accepted := (p.DeclaredGen != p.Generation() || reportedFirst) && vt.Of(p).generation == p.Generation()
 	return vt.Configured() && (accepted && vt.Fresh(vt.Of(p).since) || vt.Fresh(vt.clones.RebootedAt(p.Index)))
 }
@@ -142,7 +141,7 @@ func (vt *Tally) Returning(p *roster.Peer) bool {
 // InContact reports whether p and this node hear each other.
 func (vt *Tally) InContact(p *roster.Peer) bool { return p.Stays() && p.Proved() && vt.Of(p).mutual() }
 
-// Gone reports whether the peer is dead or has said goodbye.
+// Gone reports whether the peer is dead or has shut down.
 func (vt *Tally) Gone(p *roster.Peer) bool { return !vt.Of(p).DeadAt.IsZero() || p.ShutDown() }
 
 // Of returns what is known about the quorum of p.
@@ -154,11 +153,11 @@ func (vt *Tally) StatusConfirmed(since time.Time) bool {
 	return !vt.Enforced() || vt.roster.Partner() != nil && vt.Evidence().MayTakeOver() || !vt.confirmed().Before(since)
 }
 
-// overlap is what this node remembers for that about one incarnation of its peer.
+// overlap is the evidence for arbiter.Overlap about one incarnation of the peer.
 type overlap struct {
 	forced       bool // This is arbiter.Overlap.Forced.
 	keptWhenLost bool // The peer was in maintenance mode when it was declared dead.
-	// startedAfter is the peer's last message before a group started here. An earlier message may list a group that the
+	// StartedAfter is the peer's last message before a group started here. An earlier message may list a group that the
 	// peer has handed over since.
 	StartedAfter uint64
 	report       *message.Message // This resource report waits for the peer's next status.
@@ -193,10 +192,10 @@ func (vt *Tally) RightWithout(p *roster.Peer) quorum.Right {
 	return l.Right(l.Enforced && vt.heardSince())
 }
 
-// heardSince: enough others have heard this node since the last death. One that is cut off from all others still counts them
-// when it calls the first one dead.
+// heardSince reports whether enough peers have confirmed a heartbeat since the last death. An isolated node still counts the
+// other peers as alive when it declares the first one dead.
 func (vt *Tally) heardSince() bool {
-	at := vt.confirmedBy(func(p *roster.Peer) bool { return !p.DeclaredDead() || p.ShutDown() }) // not by the last packet of one that was reset
+	at := vt.confirmedBy(func(p *roster.Peer) bool { return !p.DeclaredDead() || p.ShutDown() }) // The last packet of a fenced node does not count.
 	for _, p := range vt.roster.Nodes {
 		if !p.ShutDown() && !at.After(vt.Of(p).DeadAt) {
 			return false
@@ -231,8 +230,8 @@ func (vt *Tally) MayStart() bool {
 	return s.Allowed()
 }
 
-// TakenMeanwhile: one of the groups runs on the partner, which may have gone on alone while their start waited here. It is
-// settled who keeps it, and that waits for its stop.
+// TakenMeanwhile reports whether the peer runs one of the groups, as it may if it continued alone while their start waited here.
+// The start then waits until the owner is settled and the group has stopped there.
 func (vt *Tally) TakenMeanwhile(groups []int) bool {
 	p := vt.roster.Partner()
 	return p != nil && !vt.cfg.Mutated(mutation.StartWhatWaited) && slices.ContainsFunc(groups, func(g int) bool {
@@ -248,7 +247,7 @@ func (vt *Tally) NeedsVoteAgainst(p *roster.Peer) bool {
 
 // NoteDeaths records when each peer was declared dead.
 func (vt *Tally) NoteDeaths() {
-	for _, p := range vt.roster.Nodes { // to the very end: a DRBD Primary may still ask
+	for _, p := range vt.roster.Nodes { // This continues during a shutdown, because a DRBD Primary may still need an answer.
 		switch {
 		case !p.DeclaredDead():
 			vt.Of(p).DeadAt = time.Time{}
@@ -259,7 +258,7 @@ func (vt *Tally) NoteDeaths() {
 	}
 }
 
-// HaveQuorum: this node may go on as it does.
+// HaveQuorum reports whether no_quorum lets this node continue.
 func (vt *Tally) HaveQuorum() bool {
 	p := vt.roster.Partner()
 	return !vt.Enforced() || p != nil && vt.InContact(p) || vt.Evidence().MayContinue()
@@ -280,7 +279,7 @@ func (vt *Tally) AwaitsOperator(p *roster.Peer) bool {
 	return vt.witness.Obstacle() != ""
 }
 
-// WhyWaiting gives the reason for awaitsOperator.
+// WhyWaiting gives the reason for AwaitsOperator.
 func (vt *Tally) WhyWaiting(p *roster.Peer) string {
 	if vt.Evidence().MayTakeOver() {
 		return p.Name + " may still run its groups (no_quorum freeze, or maintenance) and no fence device is configured"

@@ -15,22 +15,19 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file is how nodes tell each other whom they hear (no_quorum of haext.cf). A cut in one direction is a cut: a status
-// of a node that does not hear us is no sign of life.
-
 const (
-	fieldHears   = "hbd_hears"   // NAME>RUN.NUMBER for each node that is heard: its last status that counted
+	fieldHears   = "hbd_hears"   // NAME>GENERATION.SEQ of the last status that counted, for each node that is heard
 	FieldQuorum  = "hbd_quorum"  // POLICY MILLISECONDS FLAGS WORD LEVEL NUMBER
-	fieldWitness = "hbd_witness" // the one that is asked
+	fieldWitness = "hbd_witness" // the witness that the sender uses
 )
 
-// Flags of fieldQuorum.
+// Flags of FieldQuorum.
 const (
 	flagWitness = 1 << iota // the witness answers
-	flagExempt              // maintenance: what runs there is not stopped
+	flagExempt              // the peers must not rely on the sender's stop time (Tally.Exempt)
 )
 
-// AddFields adds our fields to a status or a goodbye.
+// AddFields adds the quorum fields to a status or a shutdown notice.
 func (vt *Tally) AddFields(t string, m *message.Message, staysLost func(*roster.Peer) bool) {
 	if t != "status" && t != "shutdone" || !vt.Configured() {
 		return
@@ -58,13 +55,14 @@ func (vt *Tally) AddFields(t string, m *message.Message, staysLost func(*roster.
 	}
 }
 
-// receivesFrom: something came from p lately, whether it hears us or not.
+// receivesFrom reports whether a status of p has arrived recently, whether or not p receives those of this node.
 func (vt *Tally) receivesFrom(p *roster.Peer) bool {
 	dt := max(p.Deadtime, vt.cfg.Deadtime)
 	return !vt.Of(p).LastStatus.IsZero() && vt.Of(p).generation == p.Generation() && (vt.clock.Now.Sub(vt.Of(p).LastStatus) < dt || vt.clock.Now.Before(p.GraceUntil))
 }
 
-// ReceiveStatus takes what a status tells. False: it is no sign of life.
+// ReceiveStatus reads the quorum fields of a status, and reports whether it counts as a sign of life. A one-way failure is a
+// partition too, so the status of a peer that does not receive this node's heartbeats does not count.
 func (vt *Tally) ReceiveStatus(p *roster.Peer, m *message.Message) bool {
 	if !vt.Configured() {
 		return true
@@ -111,17 +109,17 @@ func (vt *Tally) ReceiveStatus(p *roster.Peer, m *message.Message) bool {
 	case p.DeclaredDead():
 		return false
 	case v.hearsUs && vt.clock.Now.Before(p.GraceUntil):
-		return true // this node stood still: nobody could hear it
+		return true // This node was suspended, so it sent nothing to confirm.
 	case v.hearsUs, vt.clock.Now.Sub(v.since) > vt.cfg.Deadtime+model.StartupMargin && (vt.life.Joined || vt.clock.Due(vt.roster.InitdeadEnd())):
 		v.hearsUs = false
 		vt.log.Warnf("node %s sends heartbeats but does not receive those of this node: it is treated as lost", p.Name)
 		vt.out.DeclareDead(p)
 		return false
 	}
-	return true // its run is young
+	return true // The new incarnation has had no time to confirm a heartbeat.
 }
 
-// heardBy: a list of another node has us; at is when we sent what it names.
+// heardBy reports whether a peer's fieldHears lists this incarnation, and when the status that it confirms was sent.
 func (vt *Tally) heardBy(list string) (hears bool, at time.Time) {
 	for w := range strings.FieldsSeq(list) {
 		name, rest, _ := strings.Cut(w, ">")
@@ -137,7 +135,7 @@ func (vt *Tally) heardBy(list string) (hears bool, at time.Time) {
 	return false, at
 }
 
-// ReadState reads fieldQuorum. What was said before the node proved to be of the present is not believed.
+// ReadState reads FieldQuorum. It ignores a peer that has not answered the replay challenge.
 func (vt *Tally) ReadState(p *roster.Peer, said string) {
 	f := strings.SplitN(said, " ", 4)
 	if !p.Proved() || len(f) < 4 {
@@ -169,7 +167,7 @@ func (vt *Tally) logUnsupported(p *roster.Peer) {
 	vt.log.Rarely("no_quorum rests", "no_quorum rests "+p.Name, model.Warn, "%s %s: no_quorum is not enforced", p.Name, why)
 }
 
-// Ignores: p is lost, and says something all the same. It is not listened to before it is back.
+// Ignores reports whether a message of type t is dropped because its sender p still counts as lost.
 func (vt *Tally) Ignores(p *roster.Peer, t string) bool {
 	if !vt.Enforced() || !p.DeclaredDead() {
 		return false
