@@ -14,10 +14,6 @@ import (
 
 // This file connects the node with package clone, which finds two machines that use one node name.
 
-// This file is the losing side of package clone. A machine that learns that its node name is in use withdraws: it stops
-// its groups, starts and fences nothing, and sends only the messages that keep it visible as a clone. It stays withdrawn
-// until heartbeat is restarted, even if the other machine fails, because its data may be an old copy.
-
 // SendTo sends a datagram to an address that ha.cf does not name. A clone receives nothing else over ucast.
 type SendTo struct {
 	Link     string
@@ -68,6 +64,9 @@ func (n *Node) restartAbove(generation uint64, p *roster.Peer) {
 	n.do(Reexec{Saved: Saved{Services: model.Map(n.services.Save(), exportService), Maintenance: Maintenance(n.life.Maintenance), UsedGeneration: generation}})
 }
 
+// withdraw yields a node name that is in use. This machine stops its groups, starts and fences nothing, and sends only the messages
+// that keep it visible as a clone. It stays withdrawn until heartbeat is restarted, even if the other machine fails, because its
+// data may be an old copy.
 func (n *Node) withdraw() {
 	n.life.Withdrawn = "another machine is running as " + n.cfg.Node + ", so this one runs no groups; shut down the clone or rename it, then restart heartbeat on " + n.cfg.Node
 	n.log.Critf("%s", n.life.Withdrawn)

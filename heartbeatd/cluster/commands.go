@@ -13,7 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file is hb_cleanup.
+// This file handles two operator commands: the switchover of one group, and hb_cleanup.
 
 // MoveGroup requests the switchover of one group. CheckMove tells beforehand whether it will be refused.
 type MoveGroup struct {

@@ -52,12 +52,12 @@ type Config struct {
 	Settings      []string // lines of haext.cf that shall be the same on all nodes
 	AutoFailback  Failback
 	FailbackDelay time.Duration
-	PerGroup      bool // failover per-group (pergroup.go)
+	PerGroup      bool // failover per-group (policy.go)
 	GroupsAtOnce  int  // Above 1, so many jobs may run side by side while each group is placed on its own.
 	WaitForPeer   time.Duration
 	Groups        []Group
 	Monitors      []Monitor
-	FindStrays    bool // the shell answers Probe (strays.go)
+	FindStrays    bool // the shell answers Probe (package stray)
 	FailedStay    bool // a service that fails never makes its group move
 	NoResources   bool // -M: resources are not managed
 
@@ -71,7 +71,7 @@ type Config struct {
 	Quorum     Quorum
 	NextQuorum *Quorum // changed lines, until all nodes hear each other; nil: none
 	Fencing    bool    // a STONITH device is configured
-	// FenceDelay is how long a node that runs nothing waits before it resets another (duel.go); 0: every node resets at once.
+	// FenceDelay is how long a node that runs nothing waits before it fences a peer (package failover); 0: no node waits.
 	FenceDelay time.Duration
 	Ipfail     bool // the built-in ipfail runs
 	Left       []LeftRunning

@@ -13,7 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file gives package plan what it must know of the running cluster to judge an edit.
+// This file handles edits of the configuration: new keys, the state that package plan needs, and the exchange of holdings.
 
 // setKeys informs the peers at once, because the next step of a key change depends on it.
 func (n *Node) setKeys(keys *message.Keys) {

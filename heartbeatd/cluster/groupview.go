@@ -15,14 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 )
 
-// This file adds to the View what is known about each group beyond its state: the results of its monitors on the active
-// node, and any other node that runs it too.
-
-// This file is what nodes of ours tell each other beside what Heartbeat knows: what really
-// runs, what is wrong with it, and what must be equal in their files. Heartbeat only knows
-// that a node holds a class, whether its groups could be started or not. It goes along with
-// statuses and reports in fields that other nodes pass over: with a status only when it has
-// changed, and now and then, since a serial line has no room for more.
+// This file adds to the View what is known about each group: where it runs, its checks, and why it does not start or move.
 
 // viewPicture corrects what the policy believes of the groups of others by what they told.
 func (n *Node) viewPicture(v *View) {

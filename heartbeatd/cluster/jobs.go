@@ -12,7 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file connects the node with package failedops, which keeps failed starts and stops visible.
+// This file starts the queued jobs and handles their results. Package failedops keeps failed starts and stops visible.
 
 // startJob begins the jobs whose turn has come. A job without groups ends at once.
 func (n *Node) startJob() {

@@ -11,12 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file connects the node with package encryption. The node decides whether frames are encrypted. The shell, which has
-// the random numbers, encrypts and decrypts them, so a sealed frame reaches the node only if it could not be decrypted.
-
-// This file connects the node with package linkhealth, which measures the links and labels one FAULTY that keeps failing.
-
-// This file connects the node with package silence, which explains why a node has not been heard.
+// This file connects the node with the packages about its links: linkhealth, silence and encryption.
 
 // LateSteps are the limits of the buckets of Lateness.
 var LateSteps = linkhealth.LateSteps
@@ -169,6 +164,9 @@ type RememberDecrypting struct{ Peers []string }
 func (RememberDecrypting) action() {}
 
 // Encrypts reports whether the shell must encrypt the frames of Send and SendTo that the last Step has returned.
+//
+// The node only decides this. The shell, which has the random numbers, encrypts and decrypts the frames, so a sealed frame
+// reaches the node only if it could not be decrypted.
 func (n *Node) Encrypts() bool { return n.encryption.Encrypts() }
 
 // MayNotDecrypt returns the peers that have not announced that they can decrypt.

@@ -9,13 +9,9 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
-// This file is about a heartbeat that is stopped in maintenance: its services go on, and the other nodes leave them
-// alone until it is there again, or until somebody takes them over by hand.
-
-// This file is hb_maint. A node in maintenance starts, stops and monitors nothing, takes nothing over and gives
-// nothing away; it goes on telling that it lives and what it holds. Only a person ends that. Then each group that it
-// holds is asked, what does not run is started as after a start of heartbeat, and what became of the other nodes meanwhile
-// is made up for.
+// This file implements hb_maint. A node in maintenance mode starts, stops, monitors and moves nothing, but still sends
+// heartbeats and reports. Only the operator ends the mode. The node then checks each group that it holds, starts what does not
+// run, and catches up on what has happened to its peers.
 
 // Maintenance tells since when a node keeps its hands off, and why.
 type Maintenance struct {
@@ -83,7 +79,7 @@ func (n *Node) maintain(ev Maintain) {
 		}
 	}
 	done.Now, done.Holds, done.Unaware = Maintenance(n.life.Maintenance), n.saved(), n.roster.WithoutMaintenance()
-	done.Unconfirmed = n.life.Maintenance.On() && !n.votes.StatusConfirmed(n.life.Maintenance.Since.Add(time.Nanosecond)) // mustStop needs a later status
+	done.Unconfirmed = n.life.Maintenance.On() && !n.votes.StatusConfirmed(n.life.Maintenance.Since.Add(time.Nanosecond)) // MustStop needs a later status
 	n.do(done)
 	switch {
 	case done.Changed && !ev.On:
@@ -190,6 +186,8 @@ func (n *Node) mayKeep() bool {
 }
 
 // leaveRunning ends the daemon, and nothing else.
+//
+// The peers leave the services alone until heartbeat is back on this node, or the operator takes them over.
 func (n *Node) leaveRunning() {
 	n.log.Warnf("%s: its services keep running without heartbeat", n.roster.MaintenanceText(n.roster.Self))
 	n.shutdown.keeps, n.life.Phase = true, lifecycle.Lingering

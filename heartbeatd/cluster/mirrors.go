@@ -9,7 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
-// This file connects the node with package drbdhint, and receives the state of DRBD.
+// This file receives the state of DRBD, and connects the node with packages copies, drbdhint and statecount.
 
 // MirrorView is a volume of a DRBD resource, as this node sees it.
 type MirrorView mirror.MirrorView

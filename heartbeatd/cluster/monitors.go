@@ -11,9 +11,8 @@ import (
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
-// This file connects the node with package supervise, which runs the monitors.
-
-// This file connects the node with package stray, which finds resources that run on a node that does not own their group.
+// This file connects the node with package supervise, which runs the monitors, and with package stray, which finds resources
+// that run on a node that does not own their group.
 
 // Monitor is a resource that is checked while its group runs on this node.
 type Monitor model.Monitor

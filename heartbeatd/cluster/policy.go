@@ -11,10 +11,9 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
-// This file implements "failover per-group". Two nodes that both have the setting run the policy of larger clusters,
-// many, in place of classic. Each node changes its policy by itself, so for a moment the two may differ. That is safe:
-// many starts nothing without a grant, which classic never gives, and it reports a class as held while it has any
-// group of it, so classic leaves that class alone.
+// This file chooses the policy. Two nodes that both have "failover per-group" run pergroup in place of classic. Each node
+// changes its policy by itself, so for a moment the two may differ. That is safe: pergroup starts nothing without a grant, which
+// classic never gives, and it reports a class as held while it has any group of it, so classic leaves that class alone.
 
 // The values of View.Failover.
 const (

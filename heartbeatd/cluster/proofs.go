@@ -10,10 +10,8 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// The proofs behind OK decide nothing. The core gives them its evidence, and carries each daemon's report to the peers.
-
-// This file answers whether this node may direct the clients of a group to itself (announce in haext.cf). It only reads
-// the node's state. The reconciler that acts on the answer is in package announce.
+// This file supplies evidence to the proofs behind OK, which decide nothing, and carries their reports to the peers. It also
+// answers whether this node may direct a group's clients to itself. Package announce acts on that answer.
 
 // ProofReport replaces what this node sends about its proofs. The peers find it in NodeView.ProofReport.
 type ProofReport string

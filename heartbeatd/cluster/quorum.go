@@ -11,7 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file connects the node with package witnessclient.
+// This file has the types and timers of quorum, and connects the node with package witnessclient.
 
 // Quorum is what haext.cf and the disk say about going on without others.
 type Quorum struct {

@@ -24,9 +24,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file holds what a peer's generation and its answer to the replay challenge (internal/transport) mean for the
-// cluster. Until a peer has answered, its statuses count as signs of life, which can only make this node wait. Nothing
-// else that it sends is believed, it does not end initdead, and if it falls silent it may hold every group.
+// This file checks the received frames, and dispatches their messages.
 
 // receive is the pipeline of heartbeat-wire 9. Nothing before the signature check
 // changes any state but counters.
@@ -416,6 +414,9 @@ func (n *Node) acceptGeneration(p *roster.Peer, gen uint64, m *message.Message) 
 
 // proven handles the peer's answer to the challenge, which has the generation gen and the sequence number seq.
 // This node has heard an unknown part of what the peer sent before, so the policy asks again what the peer holds.
+//
+// Until a peer has answered the replay challenge, its statuses count as signs of life, which can only make this node wait.
+// Nothing else that it sends is believed, it does not end initdead, and if it falls silent it may hold every group.
 func (n *Node) proven(p *roster.Peer, gen, seq uint64) {
 	previous := roster.Incarnation{Gen: p.Generation(), Heartbeatd: p.Heartbeatd}
 	switch p.Advance(gen) {

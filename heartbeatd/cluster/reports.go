@@ -26,6 +26,10 @@ type picture struct {
 type Trouble model.Trouble
 
 // tellPicture adds our fields to a status or a report that is about to be sent.
+//
+// Heartbeat reports only the held classes, whether their groups have started or not. These fields add what really runs, its
+// problems, and what must be equal in the nodes' files. Heartbeat ignores them. A status carries them only after a change and at
+// intervals, because a serial line has no room for more.
 func (n *Node) tellPicture(t string, m *message.Message) {
 	if t != "status" && t != "resource" {
 		return
@@ -44,7 +48,7 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 		{carrier.Field, n.carriers.Letters()}, {vipmap.Field, n.virtualIPs.ToSend()}, {reports.FieldBackups, string(n.picture.backups)},
 		{filecompare.Field, n.files.Announcement()}, {reports.FieldParts, reports.WriteParts(troubles)}, {reports.FieldProofs, string(n.picture.proofs)},
 	}
-	values := []string{n.reports.HoldingsWord(), n.reports.ChecksWord()} // The rest of fieldSame changes only with the configuration.
+	values := []string{n.reports.HoldingsWord(), n.reports.ChecksWord()} // The rest of FieldSame changes only with the configuration.
 	for _, f := range fields {
 		values = append(values, f[1])
 	}

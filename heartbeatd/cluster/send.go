@@ -12,9 +12,6 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file compares the node's state with what it has last sent, at the end of each Step. Code that changes the state
-// therefore sends nothing. It sends a report or a status itself only as a question, an answer or a repetition.
-
 func millis(d time.Duration) uint64 {
 	if d < 0 {
 		return 0
@@ -90,6 +87,8 @@ func (n *Node) statusNews() statusNews {
 	return news
 }
 
+// publish ends each Step by comparing the state with what was last sent, so code that changes the state sends nothing. Such code
+// sends a report or a status itself only as a question, an answer or a repetition.
 func (n *Node) publish() {
 	if n.life.Exiting || n.life.Withdrawn != "" {
 		return

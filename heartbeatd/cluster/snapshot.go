@@ -12,7 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
-// This file connects the node with package filecompare, which compares the files that must be equal on all nodes.
+// This file builds the View, including the differences between the nodes' files (package filecompare).
 
 // View returns a copy of what the node knows, for every status output.
 func (n *Node) View() View {

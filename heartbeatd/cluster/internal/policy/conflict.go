@@ -4,16 +4,13 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 )
 
-// This file decides who gives way when two nodes hold the same group, as after a partition or a long pause. Each policy
-// describes the two claims, and carries out the decision in its own protocol.
-
 // Claim is what speaks for and against one node keeping a contested group, or a class of groups.
 type Claim struct {
 	Maintenance bool // The node is in maintenance mode, so it stops nothing.
 	Runs        bool // Something of the group runs there. This counts only in maintenance mode.
 	Heartbeat   bool // The node runs Heartbeat 3.0.6, which does not know these rules.
 	Leftovers   bool // The node found the group running at its start. This counts only against Heartbeat 3.0.6.
-	Outvotes    bool // The node has won the vote of the witness against its peer (outvoted.go).
+	Outvotes    bool // The node has won the vote of the witness against its peer (votes.Tally.Outvotes).
 	Failed      bool // The node could not start the group.
 	Took        bool // The node took the group over because the owner seemed dead.
 	Rank        int  // This is the node's place among the candidates. The preferred node has the lowest.
@@ -21,12 +18,14 @@ type Claim struct {
 
 // GivesWay reports whether the node with the claim ours must give up the group. The first rule that applies decides.
 // Two heartbeatd nodes compare the same claims, so exactly one of them gives way, unless both are in maintenance mode.
+//
+// Conflicts follow a partition or a long pause. Each policy carries out the decision in its own protocol.
 func GivesWay(ours, theirs Claim) bool {
 	switch {
 	case ours.Maintenance:
 		return !ours.Runs // It can still withdraw a claim that has nothing behind it.
 	case theirs.Heartbeat:
-		return ours.Leftovers // Otherwise Heartbeat stops its resources and restarts; settleWithReal checks that.
+		return ours.Leftovers // Otherwise Heartbeat stops its resources and restarts; classic's settleWithHeartbeat checks that.
 	case theirs.Maintenance:
 		return theirs.Runs
 	case ours.Outvotes != theirs.Outvotes:

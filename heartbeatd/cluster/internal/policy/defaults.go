@@ -9,7 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// Defaults has the answers of a policy that does not care.
+// Defaults is embedded by each policy, and supplies the methods that the policy does not need.
 type Defaults struct{}
 
 func (Defaults) Joined()                                                          {}

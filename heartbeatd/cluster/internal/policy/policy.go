@@ -1,7 +1,7 @@
 // Package policy defines what decides where groups should run, and which node gives way if two hold one.
 //
-// Packages classic, pergroup, legacy and unmanaged implement Policy. A node claims a group before its scripts start, and
-// gives the claim up only after they have stopped. Otherwise a peer would see a running group as free. A policy only
+// Packages classic, pergroup, legacy and unmanaged implement Policy. A node claims a group, or announces a transition, before
+// its scripts start and until they have stopped. Otherwise a peer would see a running group as free. A policy only
 // requests a start; package gate allows it.
 package policy
 

@@ -9,7 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// Phase is the state of our own resources.
+// Phase is this node's state in the resource protocol.
 type Phase uint8
 
 const (
@@ -24,8 +24,8 @@ const (
 // AskEvery is how often a peer is asked for a missing report.
 const AskEvery = 2 * time.Second
 
-// TypeOverheard is the type under which a policy gets what a node of legacy mode told itself:
-// that it starts a group of its own.
+// TypeOverheard is the type under which a policy gets the message that a peer in legacy mode sends to itself when it starts one
+// of its own groups.
 const TypeOverheard = "ip-request-resp to itself"
 
 func (s Phase) String() string {
@@ -35,7 +35,7 @@ func (s Phase) String() string {
 // Negotiates reports whether the node exchanges reports: its communication is up, and it is not stopping.
 func (s Phase) Negotiates() bool { return s != Init && s != Shutdown }
 
-// NewReport begins the message in which a node of ours says what it holds.
+// NewReport begins the message in which a heartbeatd node reports what it holds.
 func NewReport(held model.Class, stable bool, info string) *message.Message {
 	m := message.New("t", "resource", "rsc_hold", held.String(), "rtype", "full", "isstable", "0")
 	if stable {

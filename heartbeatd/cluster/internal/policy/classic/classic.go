@@ -1,7 +1,7 @@
 // Package classic is Heartbeat's policy for two nodes with auto_failback on or off.
 //
 // A node holds classes, not groups: local is all groups that prefer it, and foreign is the rest. A class moves by a
-// handshake (standby.go) or a takeover (peer.go). The peer may be Heartbeat 3.0.6, so the messages and their order must not
+// handshake (standby.go) or a failover (peer.go). The peer may be Heartbeat 3.0.6, so the messages and their order must not
 // change.
 package classic
 
@@ -61,13 +61,13 @@ type Policy struct {
 	classes
 	deadlines
 	standby  standby
-	takeover *takeover // the last one
+	takeover *takeover // the latest failover
 
-	before      model.Class // what a real node held when we declared it dead, as it said
-	beforeKnown bool        // it had said so
-	contested   bool        // both sides hold something
+	before      model.Class // what the peer had reported to hold when it was declared dead
+	beforeKnown bool        // before is valid
+	contested   bool        // both nodes may hold the same class
 
-	offers map[int]uint64 // groups that failed here, and the run of the other node that they were offered to
+	offers map[int]uint64 // for each group that failed here, the generation of the peer that it was offered to
 }
 
 // New returns the initial state.
@@ -80,36 +80,36 @@ func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *life
 		other: roster.Other(), offers: map[int]uint64{}}
 }
 
-// classes is what this node has of the two classes. One is ours from before its scripts start until they have ended.
+// classes is what this node holds of the local and the foreign class.
 type classes struct {
 	held    model.Class // reported
-	took    model.Class // held because the other was dead: it is given back first
+	took    model.Class // taken over from the peer, so given up first in a conflict
 	adopted model.Class // found running at the start
 }
 
-// deadlines is when the policy looks at something again; zero: it need not.
+// deadlines are the timers of the policy. A zero time is not set.
 type deadlines struct {
-	decideAt        time.Time // a start ends, if somebody stable was heard or not
-	againAt         time.Time // starting is sent again, if nothing came of it
+	decideAt        time.Time // startup stops waiting for a stable peer
+	againAt         time.Time // an unanswered "starting" is repeated
 	failbackAt      time.Time
-	yieldsUntil     time.Time // the failback of the other node comes first
-	askAt           time.Time // the other is asked what it holds
-	orphanAt        time.Time // a class that nobody owns
-	checkAt         time.Time // a real node that returned from a partition should have restarted by then
-	foreignOrphanAt time.Time // a real node does not run its own class: then we do
-	giveUpAt        time.Time // groups that failed here are offered to the other node
+	yieldsUntil     time.Time // until then, the peer's standby request has priority
+	askAt           time.Time // a report is requested from the peer
+	orphanAt        time.Time // a class without an owner is checked again
+	checkAt         time.Time // a Heartbeat 3.0.6 peer should have restarted after a partition
+	foreignOrphanAt time.Time // this node takes the class that a Heartbeat 3.0.6 peer has left unowned
+	giveUpAt        time.Time // groups that failed here are offered to the peer
 }
 
 const (
-	rcvdTimeout   = 10 * time.Second // a real node waits so long for somebody stable
+	rcvdTimeout   = 10 * time.Second // Heartbeat 3.0.6 waits this long for a stable peer
 	startingAgain = 15 * time.Second
-	askUnstable   = 10 * time.Second // the word that a transition has ended may be lost for good
+	askUnstable   = 10 * time.Second // the report that ends a transition may be lost for good
 	offerAgain    = 30 * time.Second
-	giveUpDelay   = 2 * time.Second // the original waits 30 s
-	partitionWait = 6 * time.Second // a real node gives up 2 s after its return
+	giveUpDelay   = 2 * time.Second // Heartbeat 3.0.6 waits 30 s
+	partitionWait = 6 * time.Second // Heartbeat 3.0.6 releases its resources 2 s after a partition ends
 )
 
-// becomeOurs: taken is what the other one has lost to us.
+// becomeOurs adds cl to the held classes. taken is the part that was taken over from the peer.
 func (o *classes) becomeOurs(cl, taken model.Class) { o.held, o.took = o.held|cl, o.took|taken }
 
 // becomeFree gives classes up.
@@ -119,8 +119,8 @@ func (o *classes) becomeFree(cl model.Class) { o.held, o.took = o.held&^cl, o.to
 func (c *Policy) Restore(saved policy.Saved) {
 	c.held, c.took = saved.Held, saved.Took
 	if saved.Found {
-		// Found running by a daemon that was not told of them: an earlier one was killed.
-		// They are ours, but who took them over in the meantime has the better right.
+		// A killed daemon has left these groups running. This node holds them, but a peer that has taken them over since has the
+		// better claim.
 		c.HoldRunning()
 	}
 }
@@ -131,7 +131,7 @@ func (c *Policy) becomeStarting() {
 	c.out.Send(message.New("t", "starting", model.FieldHeartbeatd, "1"))
 }
 
-// becomeReceived: somebody has answered. Who is stable by then decides.
+// becomeReceived follows the first report, and waits up to rcvdTimeout for a stable peer.
 func (c *Policy) becomeReceived() {
 	c.state, c.decideAt = policy.Received, c.clock.Now.Add(rcvdTimeout)
 }
@@ -140,7 +140,7 @@ func (c *Policy) becomeStable() {
 	c.state, c.decideAt, c.againAt = policy.Stable, time.Time{}, time.Time{}
 }
 
-// becomeSole: the other one has nothing any more, all is ours. taken is what was not.
+// becomeSole takes both classes, because the peer holds nothing any more. It returns those that were not held before.
 func (c *Policy) becomeSole() (taken model.Class) {
 	taken = model.HoldAll &^ c.held
 	c.becomeOurs(taken, taken&model.HoldForeign)
@@ -148,7 +148,7 @@ func (c *Policy) becomeSole() (taken model.Class) {
 	return taken
 }
 
-// becomeShutdown: nothing is waited for any more but the other node's word.
+// becomeShutdown cancels the switchover and all deadlines except askAt.
 func (c *Policy) becomeShutdown() {
 	c.cancelStandby()
 	c.state, c.deadlines = policy.Shutdown, deadlines{askAt: c.askAt}
@@ -176,8 +176,8 @@ func (c *Policy) reconcile() {
 	}
 	for _, g := range c.groupsOf(c.held) {
 		if !c.groups.Here[g].State.Runs() && !c.groups.IsNew(g) && !c.groups.Here[g].Parked && !c.groups.Disabled(g) && c.groups.Here[g].Reason != groups.StoppedOnRequest {
-			// It failed before, or haresources has changed: then the other node may still run
-			// it by the old file, so nobody but a person can say where it belongs.
+			// The group has failed before, or haresources has changed and the peer may still run it under the old file. Only the
+			// operator can decide where it belongs.
 			c.log.Warnf("group %s is not running after the restart: make sure that it is stopped on all other nodes, then start it with \"/usr/share/heartbeat/ResourceManager takegroup %s\"",
 				c.cfg.Groups[g].Label(), c.cfg.Groups[g].Label())
 		}
@@ -196,7 +196,7 @@ func (c *Policy) groupsOf(cl model.Class) (g []int) {
 
 func (c *Policy) Joined() {
 	c.becomeStarting()
-	if c.life.InMaintenance() { // it holds what it held
+	if c.life.InMaintenance() { // This node keeps what it held.
 		c.becomeStable()
 		c.initialDone("maintenance")
 		c.report("")
@@ -208,15 +208,15 @@ func (c *Policy) Joined() {
 	}
 }
 
-// startDone takes our own groups unless the other has them.
+// startDone ends the startup, and takes the local class unless the peer holds it.
 func (c *Policy) startDone(reason string) {
 	c.becomeStable()
 	c.acquireOwn(reason)
 	c.report("")
 }
 
-// otherHas: the other node holds a class, by its report. What goes on there without heartbeat counts, though the report
-// may never have come.
+// otherHas reports whether the peer holds a class in cl. Groups that it has left running without heartbeat count, even if no
+// report has arrived.
 func (c *Policy) otherHas(cl model.Class) bool {
 	if c.other == nil || c.other.Claims.Holds.Swap()&cl != 0 {
 		return c.other != nil
@@ -251,7 +251,7 @@ func (c *Policy) acquireOwn(reason string) {
 	})
 }
 
-// acquired looks at what could not be started: it is offered to the other node.
+// acquired logs the groups that failed to start, and schedules their offer to the peer.
 func (c *Policy) acquired(failed []int) {
 	if len(failed) == 0 {
 		return
@@ -264,8 +264,7 @@ func (c *Policy) acquired(failed []int) {
 	}
 }
 
-// giveUp offers the classes in which groups failed to the other node, once for each
-// run of it, unless it failed with them too.
+// giveUp offers the classes with failed groups to the peer, once for each incarnation of the peer.
 func (c *Policy) giveUp() {
 	c.giveUpAt = time.Time{}
 	if c.other == nil || c.state == policy.Shutdown {
@@ -277,7 +276,7 @@ func (c *Policy) giveUp() {
 			continue
 		}
 		if !c.other.Active() || c.other.InMaintenance() {
-			continue // its return sets the clock again
+			continue // PeerActive sets the timer again.
 		}
 		if !c.mayGive() {
 			c.giveUpAt = c.clock.Now.Add(giveUpDelay)
@@ -314,7 +313,7 @@ func (c *Policy) Idle() bool {
 }
 
 func (c *Policy) Saved() policy.Saved {
-	// What an earlier run left behind, and was not settled yet, is no more ours for the next.
+	// Leftovers that are still unresolved remain leftovers for the next incarnation.
 	s := policy.Saved{Held: c.held, Took: c.took, Found: c.adopted != model.HoldNone}
 	s.Groups = c.cfg.KeysOf(c.groups.MayBeRunning())
 	return s
@@ -331,8 +330,7 @@ func (c *Policy) awaitsReport() bool {
 func (c *Policy) Timers() {
 	if c.clock.Due(c.decideAt) {
 		if c.awaitsReport() {
-			// It holds something or is letting go of it, or is dead and not yet
-			// fenced, or does not answer: what comes next decides.
+			// The peer holds or is releasing something, is dead but not yet fenced, or does not answer.
 			c.log.Rarely("waiting for the other node", "wait", model.Warn, "this node's groups are not started yet: %s has not reported which groups it holds", c.other.Name)
 			c.decideAt = c.clock.Now.Add(rcvdTimeout)
 		} else {
@@ -381,7 +379,7 @@ func (c *Policy) Next() time.Time {
 	return t.At
 }
 
-// takeover is the last one of a dead node's groups.
+// takeover is a failover from a dead peer. SurvivedFence can cancel it.
 type takeover struct {
 	job       *groups.Job
 	took      model.Class

@@ -10,11 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
-// This file settles a failover against the leftovers of a daemon that was killed. The preferred node finds its groups
-// running at its next start and reports them as taken, as does the node that really took them over. In such a tie the
-// preferred node would win, and the healthy service would be stopped.
-
-// This file settles what should not be: a class that both nodes hold, or none.
+// This file resolves a class that both nodes hold, or that neither holds.
 
 // classesLost returns those of the contested classes that this node must give up.
 func (c *Policy) classesLost(both model.Class) (lost model.Class) {
@@ -55,6 +51,9 @@ func (c *Policy) classesLostUnnoticed() (lost model.Class) {
 // outranksLeftovers reports whether this node keeps the foreign class, which the peer holds only as leftovers. The peer
 // wins if it cannot stop them, since the groups would otherwise run twice. It also wins if it would get them back by
 // auto_failback anyway, unless this node has gone on with the vote of the witness.
+//
+// A node whose daemon was killed reports its leftovers as taken over, as does the node that really took them over. Without this
+// rule the preferred node would win that tie, and the healthy service would be stopped.
 func (c *Policy) outranksLeftovers() bool {
 	p := c.other
 	if p == nil || !p.Heartbeatd || c.cfg.AutoFailback != model.FailbackOff && !c.votes.Enforced() {
@@ -90,7 +89,7 @@ func (c *Policy) audit(p *roster.Peer) {
 	}
 }
 
-// uncontested: no class is held by both any more.
+// uncontested ends a conflict, and announces the running groups again.
 func (c *Policy) uncontested() {
 	if c.contested {
 		c.contested = false
@@ -98,7 +97,7 @@ func (c *Policy) uncontested() {
 	}
 }
 
-// contest resolves the conflict about the classes that both nodes hold (conflict.go).
+// contest resolves the conflict about the classes that both nodes hold (policy.GivesWay).
 func (c *Policy) contest(p *roster.Peer, both model.Class) {
 	if both&model.HoldLocal != 0 {
 		c.log.Rarely("both own a class", "both local", model.Error, "Both machines own our resources!")
@@ -126,7 +125,7 @@ func (c *Policy) contest(p *roster.Peer, both model.Class) {
 	}
 }
 
-// failedHere: a group of the class could not be started here; failedThere: on the other node.
+// failedHere reports whether a group of the class has failed to start on this node.
 func (c *Policy) failedHere(cl model.Class) bool {
 	for _, g := range c.groupsOf(cl) {
 		if c.groups.Here[g].State == model.GroupFailed {
@@ -152,12 +151,12 @@ func (c *Policy) drop(cl model.Class) {
 	c.standby.becomeWorking(standbyDone, c.clock.Now)
 	c.report("standby")
 	c.groups.ForgetStarts(c.groupsOf(cl))
-	groups := slices.DeleteFunc(c.groupsOf(cl), func(g int) bool { return c.groups.Here[g].State == model.GroupStuck }) // that was tried
+	groups := slices.DeleteFunc(c.groupsOf(cl), func(g int) bool { return c.groups.Here[g].State == model.GroupStuck }) // Their stop has already failed.
 	c.groups.Enqueue(model.Release, groups, false, func(stuck []int) {
 		if len(stuck) > 0 {
 			c.log.Critf("not all resources could be stopped: they may run on both nodes")
 		}
-		c.becomeOurs(cl&c.stuck()&^c.classOf(c.groups.Jobs.Releases()...), model.HoldNone) // the other must know it when it starts anew; or it is tried again
+		c.becomeOurs(cl&c.stuck()&^c.classOf(c.groups.Jobs.Releases()...), model.HoldNone) // A restarted peer must learn of a failed stop, unless it is being retried.
 		if c.standby.working && c.standby.ours && c.standby.state == standbyDone {
 			c.standby = standby{}
 		}
@@ -167,12 +166,12 @@ func (c *Policy) drop(cl model.Class) {
 	})
 }
 
-// stuck is the classes of which something could not be stopped.
+// stuck returns the classes with a group that has failed to stop.
 func (c *Policy) stuck() model.Class {
 	return c.classOf(c.groups.InState(model.GroupStuck)...)
 }
 
-// fixed is the classes that cannot be given up: all that runs of them was tried to stop.
+// fixed returns the classes that cannot be given up, because all their remaining groups have failed to stop.
 func (c *Policy) fixed() model.Class {
 	return c.stuck() &^ c.classOf(c.groups.InState(model.GroupStarting, model.GroupRunning, model.GroupStopping, model.GroupFailed)...)
 }
@@ -207,17 +206,16 @@ func (c *Policy) completeAdopted() {
 	if c.otherHas(again) || c.doubtful()&again != 0 { // The classes must go on counting as leftovers.
 		return
 	}
-	c.took |= c.stuck() & c.held & model.HoldForeign // the other gets it back when it can
+	c.took |= c.stuck() & c.held & model.HoldForeign // The peer gets the class back when possible.
 	c.took &^= c.adopted & model.HoldLocal           // It no longer counts as leftovers.
 	c.adopted = model.HoldNone
 	c.gate.Start(c.groupsOf(again), false, func(failed []int) { c.acquired(failed) })
 }
 
-// orphanTimers takes back what nobody runs: our own class is ours to run. The other's
-// own class is its own task.
+// orphanTimers takes a class that no node holds. The foreign class is left to a peer that takes it by itself.
 func (c *Policy) orphanTimers() {
 	if c.contested && c.quiet() && c.held&c.other.Claims.Holds.Swap() == model.HoldNone {
-		c.uncontested() // it was we who gave up last: the other has nothing to report
+		c.uncontested() // This node released last, so no report of the peer will follow.
 	}
 	c.completeAdopted()
 	if c.unowned() == model.HoldNone {
@@ -226,7 +224,7 @@ func (c *Policy) orphanTimers() {
 		// Reports may cross: look again when the next ones have come.
 		c.orphanAt = c.clock.Now.Add(2*c.cfg.Keepalive + 500*time.Millisecond)
 	}
-	// Its word that it took them may be missing, perhaps as all that it says.
+	// The peer may have taken the class, and its report may have been lost.
 	if c.other != nil && (c.other.Missing() > 0 || c.clock.Now.Sub(c.other.HeardAt) > 2*c.cfg.Keepalive) {
 		for _, at := range []*time.Time{&c.orphanAt, &c.foreignOrphanAt} {
 			if c.clock.Due(*at) {
@@ -246,7 +244,7 @@ func (c *Policy) orphanTimers() {
 			c.report("")
 		}
 	}
-	// A real node never takes back its own class by itself.
+	// Heartbeat 3.0.6 never takes back its own class by itself.
 	if c.other == nil || c.other.TakesUnowned() || c.unowned()&model.HoldForeign == 0 {
 		c.foreignOrphanAt = time.Time{}
 	} else if c.foreignOrphanAt.IsZero() {
@@ -267,10 +265,10 @@ func (c *Policy) orphanTimers() {
 	}
 }
 
-// PeerReturned: the other is alive in the same run after we declared it dead.
+// PeerReturned handles a peer that was declared dead, but whose incarnation is still alive.
 func (c *Policy) PeerReturned(p *roster.Peer) {
 	if p.Claims.Known {
-		c.before, c.beforeKnown = p.Claims.Holds, true // it was not taken over
+		c.before, c.beforeKnown = p.Claims.Holds, true // No failover has happened.
 	}
 	p.Claims.Known, p.Claims.Stable, p.Claims.MayHold = false, false, true
 	p.Claims.Holds = model.HoldNone
@@ -285,9 +283,8 @@ func (c *Policy) PeerReturned(p *roster.Peer) {
 	c.report("")
 }
 
-// settleWithHeartbeat: a real node that saw the partition restarts itself within seconds. One
-// that did not see it (the cut was in one direction) keeps what it has; then we are the
-// one that must let go.
+// settleWithHeartbeat ends a partition with a Heartbeat 3.0.6 peer. If that peer has noticed the partition, it restarts within
+// seconds. If not (the link failed in one direction), it keeps what it has, and this node must give way.
 func (c *Policy) settleWithHeartbeat() {
 	p := c.other
 	if c.life.InMaintenance() {
@@ -297,8 +294,7 @@ func (c *Policy) settleWithHeartbeat() {
 	if p == nil || !p.Active() || p.Leaving() {
 		return
 	}
-	// It goes on as if nothing had been, so it holds what it held, and says so only when asked
-	// in its own way.
+	// The peer still holds what it held, and reports that only when askHolding prompts it.
 	if !p.Claims.Known && !c.beforeKnown {
 		c.askHolding()
 		c.checkAt = c.clock.Now.Add(rcvdTimeout)

@@ -9,12 +9,10 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
-// This file is what maintenance means to the three policies.
-
-// Moving: a hand-over is under way, which has to end first.
+// Moving reports whether a switchover is in progress.
 func (c *Policy) Moving() bool { return c.standby.state != standbyNot }
 
-// BeginMaintenance ends what we wait for. A class stays with who holds it.
+// BeginMaintenance cancels the timers that would move a class.
 func (c *Policy) BeginMaintenance() {
 	c.giveUpAt, c.failbackAt, c.orphanAt, c.foreignOrphanAt = time.Time{}, time.Time{}, time.Time{}, time.Time{}
 	c.settleAsIs()
@@ -44,12 +42,12 @@ func (c *Policy) EndMaintenance() {
 	if !c.knowsOther() {
 		c.startAnew()
 	}
-	mine := c.held &^ c.adopted // completeAdopted sees to that
+	mine := c.held &^ c.adopted // completeAdopted starts the adopted classes.
 	if p != nil && p.Alive() {
 		both := mine & p.Claims.Holds.Swap()
 		mine &^= both
 		_, rests := c.running(both)
-		c.adopted |= c.classOf(rests...) // first contest settles who gives way
+		c.adopted |= c.classOf(rests...) // contest must first decide which node gives way.
 	}
 	groups := slices.DeleteFunc(c.groupsOf(mine), func(g int) bool { return c.groups.Here[g].State == model.GroupStuck })
 	c.gate.Start(groups, false, func(failed []int) {
@@ -69,7 +67,7 @@ func (c *Policy) EndMaintenance() {
 	}
 }
 
-// knowsOther: what the other node holds is known, so what we hold and it does not may be started.
+// knowsOther reports whether the peer's classes are known, so that a class which only this node holds may be started.
 func (c *Policy) knowsOther() bool {
 	p := c.other
 	switch {
@@ -81,8 +79,8 @@ func (c *Policy) knowsOther() bool {
 	return p.Settled()
 }
 
-// startAnew lets what does not run here go the way of a start of heartbeat: the other node may have taken it while this
-// one could not hear that.
+// startAnew repeats the startup negotiation for the groups that do not run here, because the peer may have taken them while the
+// nodes had no contact.
 func (c *Policy) startAnew() {
 	runs, rests := c.running(c.held)
 	c.held &= c.classOf(runs...)
@@ -91,7 +89,7 @@ func (c *Policy) startAnew() {
 	c.becomeStarting()
 }
 
-// running tells the groups of classes that run here, at least in part, from those that rest.
+// running splits the groups of cl into those that run here, at least in part, and those that do not.
 func (c *Policy) running(cl model.Class) (runs, rests []int) {
 	for _, g := range c.groupsOf(cl) {
 		if s := c.groups.Here[g].State; s == model.GroupStopped || s == model.GroupFailed {

@@ -43,7 +43,7 @@ func (c *Policy) Owner(g int) (model.Ownership, string) {
 	case c.state != policy.Stable || moves&cl != 0:
 		return model.Unsettled, ""
 	case c.held&cl != 0 && c.groups.Here[g].State == model.GroupRunning && c.other != nil && c.other.Claims.Known && c.reports.StoppedElsewhere(g):
-		return model.Ours, "" // whatever else of its class the other one has, perhaps for long since it could not be stopped there
+		return model.Ours, "" // The peer may keep other groups of the class for long, after a failed stop.
 	case c.contested:
 		return model.Unsettled, ""
 	case c.held&cl != 0 && c.otherAlive() && c.otherHas(cl):
@@ -51,7 +51,7 @@ func (c *Policy) Owner(g int) (model.Ownership, string) {
 	case c.held&cl != 0, c.other == nil:
 		return model.Ours, ""
 	case c.other.Status == model.StatusDead:
-		return model.Unsettled, "" // it waits for the reset
+		return model.Unsettled, "" // The peer has not been fenced yet.
 	}
 	return model.Theirs, c.other.Name
 }

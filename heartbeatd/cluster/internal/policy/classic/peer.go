@@ -11,7 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file is what becomes of the other node: it dies, leaves, restarts, comes up.
+// This file handles a peer that dies, leaves, restarts or becomes active.
 
 // otherAlive reports whether the cluster has a second node, and that node is alive.
 func (c *Policy) otherAlive() bool { return c.other != nil && c.other.Alive() }
@@ -23,13 +23,13 @@ func (c *Policy) MayHold(p *roster.Peer) bool {
 	if p.Unclean.Classes != model.HoldNone {
 		return true
 	}
-	// Only a node that was stable without anything while we hold everything surely runs
-	// nothing: a starting one, or one whose last words are missing, may have begun.
+	// The peer surely runs nothing only if it was stable and held nothing while this node holds everything. A peer that was
+	// starting, or whose last messages are missing, may have started a group.
 	idle := p.Settled() && p.Claims.HoldsNothing()
 	return !idle || c.held != model.HoldAll || c.standby.state != standbyNot || p.Missing() > 0
 }
 
-// TakeOver: the other is dead and either fenced or known to hold nothing.
+// TakeOver starts the failover from a dead peer that has been fenced or is known to hold nothing.
 func (c *Policy) TakeOver(p *roster.Peer) {
 	r := &p.Claims
 	if r.Known {
@@ -69,7 +69,7 @@ func (c *Policy) TakeOver(p *roster.Peer) {
 	}
 }
 
-// PeerLeft: the other released everything and stops.
+// PeerLeft takes the classes of a peer that has released everything and is stopping.
 func (c *Policy) PeerLeft(p *roster.Peer) {
 	p.Claims.Forget()
 	p.Claims.Known, p.Claims.Stable, p.Unclean = true, true, roster.UncleanRestart{}
@@ -89,7 +89,7 @@ func (c *Policy) PeerLeft(p *roster.Peer) {
 		c.log.Infof("Standby resource acquisition done [all].")
 		c.initialDone("mach_down")
 		if c.state == policy.Stable && c.standby.state == standbyNot {
-			if p.ShutDown() { // a new run of it would take that for the end of a hand-over which this node has just asked for
+			if p.ShutDown() { // A new incarnation would mistake this for the end of a switchover that this node has just requested.
 				c.out.Send(message.New("t", "ask_resources", "rsc_hold", "all", "info", "done"))
 			}
 			c.report("")
@@ -99,7 +99,7 @@ func (c *Policy) PeerLeft(p *roster.Peer) {
 	})
 }
 
-// PeerRestarted: the other runs anew. What its old run held is gone, or it will say.
+// PeerRestarted forgets the claims of the previous incarnation. The new one will report what it still holds.
 func (c *Policy) PeerRestarted(p *roster.Peer) {
 	p.NoteRestart(c.clock.Now)
 	c.cancelStandby()
@@ -109,7 +109,7 @@ func (c *Policy) PeerRestarted(p *roster.Peer) {
 	c.checkAt, c.before, c.beforeKnown = time.Time{}, model.HoldNone, false
 }
 
-// PeerProved: it is asked for what it holds.
+// PeerProved requests a report from the peer.
 func (c *Policy) PeerProved(p *roster.Peer) {
 	switch c.state {
 	case policy.Init, policy.Shutdown:
@@ -120,8 +120,7 @@ func (c *Policy) PeerProved(p *roster.Peer) {
 }
 
 func (c *Policy) PeerActive(p *roster.Peer) {
-	// A starting node reports by itself. One that came back from a partition, or restarted
-	// behind one, must be asked.
+	// A starting peer reports by itself. One that has returned from a partition, or restarted during one, needs a request.
 	c.askAt = c.clock.Now.Add(policy.AskEvery)
 	c.failbackAt = c.clock.Now.Add(time.Second)
 	if len(c.failedKeys()) > 0 && c.giveUpAt.IsZero() {
@@ -139,8 +138,8 @@ func (c *Policy) FenceRank(p *roster.Peer) arbiter.Rank {
 	}.Rank()
 }
 
-// serving is what of the held classes runs, or may: somebody may have stopped all groups of one by hand. A node that does
-// not say what runs has all that it holds.
+// serving returns the held classes in which a group may run: the operator may have stopped all groups of a class. A node that
+// does not report its group states counts as serving all that it holds.
 func (c *Policy) serving(held model.Class, runs string) (serves model.Class) {
 	for g := range runs {
 		if !strings.ContainsRune(model.IdleLetters, rune(runs[g])) {
@@ -153,7 +152,7 @@ func (c *Policy) serving(held model.Class, runs string) (serves model.Class) {
 	return held & serves
 }
 
-// SurvivedFence takes back a take-over that has not begun. One that has is settled as after a partition.
+// SurvivedFence cancels a failover that has not begun. One that has begun is resolved as after a partition.
 func (c *Policy) SurvivedFence(p *roster.Peer) {
 	t := c.takeover
 	if t == nil || !c.groups.Jobs.Waits(t.job) {

@@ -11,12 +11,12 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// report says what we hold.
+// report sends the classes that this node holds.
 func (c *Policy) report(info string) {
 	stable := c.state == policy.Stable && c.standby.state == standbyNot && !c.groups.Jobs.Releasing()
 	held := c.held
 	if c.standby.state == standbyNot {
-		held |= c.classOf(c.groups.Jobs.Releases()...) // a node that starts just now does not know of the hand-over
+		held |= c.classOf(c.groups.Jobs.Releases()...) // A peer that is just starting does not know of the switchover.
 	}
 	if c.state == policy.Shutdown {
 		held, info = model.HoldNone, "shutdown"
@@ -42,7 +42,7 @@ func (c *Policy) Starting(p *roster.Peer, m *message.Message) {
 		return
 	}
 	if c.state == policy.Init {
-		// It will be answered when we send our own.
+		// The peer gets its answer when this node sends its own "starting".
 		c.log.Rarely("starting too early", "early", model.Debug, "received a \"starting\" message from %s before communication was up on this node", p.Name)
 		p.Claims.Stable, p.Claims.Known = false, false
 		return
@@ -80,17 +80,17 @@ func (c *Policy) Resource(p *roster.Peer, m *message.Message) {
 		}
 	}
 	if p.Claims.Stable && c.standby.promised() {
-		// It changed its mind, or what we heard was an old request.
+		// The peer has cancelled its request, or the request was an old one.
 		c.endStandby()
 	}
 	if s := c.standby; p.Claims.Stable && s.released() && s.asked {
 		switch {
 		case p.Heartbeatd:
-			// The end of the hand-over overtook the taker's done; or it is not taking,
-			// and whose class it is takes it back.
+			// Either this report has overtaken the peer's "done", or the peer is not taking the class and the preferred node
+			// takes it back.
 			c.endStandby()
 		case p.Claims.Holds.Swap()&s.class == s.class && s.deadline.After(c.clock.Now.Add(StandbyReply)):
-			// A real taker reports so before or after its done, which may be lost for good.
+			// Heartbeat 3.0.6 sends this report before or after its "done", which may be lost for good.
 			c.standby.deadline = c.clock.Now.Add(StandbyReply)
 		}
 	}
@@ -104,8 +104,8 @@ func (c *Policy) Resource(p *roster.Peer, m *message.Message) {
 	c.audit(p)
 }
 
-// bothStarting: the other one is ours, starts too, and what it holds leaves nothing to
-// wait for. Real nodes wait ten seconds here.
+// bothStarting reports whether the peer is a heartbeatd that is starting too, and whose claims leave nothing to wait for.
+// Heartbeat 3.0.6 waits ten seconds here.
 func (c *Policy) bothStarting(p *roster.Peer) bool {
 	if !p.Active() || !p.Negotiates() {
 		return false
@@ -164,14 +164,13 @@ func (c *Policy) note(p *roster.Peer, m *message.Message) {
 	}
 }
 
-// Message: requests of legacy mode mean nothing here, and must not reach rc.d scripts
-// that would start and stop groups behind our back.
+// Message discards the requests of legacy mode. Otherwise they would reach rc.d scripts, which would start and stop groups
+// without the policy.
 func (c *Policy) Message(p *roster.Peer, t string, m *message.Message) bool {
 	return t == "ip-request" || t == "ip-request-resp" || t == policy.TypeOverheard
 }
 
-// askHolding makes the other say what it holds. A node of 3.0.6 answers a start, and who
-// becomes stable.
+// askHolding prompts the peer to report what it holds. Heartbeat 3.0.6 answers only a node that starts or becomes stable.
 func (c *Policy) askHolding() {
 	switch {
 	case c.state != policy.Stable:

@@ -11,18 +11,17 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// standby is the hand-over in three phases (heartbeat-wire 13.6): the one that goes
-// says "me", the taker "other"; the one that goes releases and says "done"; the taker
-// starts and says "done".
+// standby is a switchover in three phases (heartbeat-wire 13.6). The releasing node sends "me", and the taker answers "other".
+// The releasing node stops the groups and sends "done". The taker starts them and sends "done".
 type standby struct {
 	state    standbyState
-	ours     bool        // we go standby; false: we take
-	class    model.Class // seen from the node that goes, as on the wire
-	working  bool        // scripts run, or have run, for it: the other side's turn has not come
-	asked    bool        // we said done and wait for the taker's
-	crossed  bool        // the other one asked at the same time, and each has ignored the other
+	ours     bool        // this node releases; otherwise it takes
+	class    model.Class // seen from the releasing node, as on the wire
+	working  bool        // this node's scripts are running or have run
+	asked    bool        // this node has sent "done", and waits for the taker's
+	crossed  bool        // both nodes sent a request at once, and each has ignored the other's
 	returns  model.Class // what auto_failback gives back later, seen from the taker
-	since    uint64      // number of the other's message that began it: an older done belongs to an older hand-over
+	since    uint64      // sequence number of the peer's opening message; an older "done" is for an earlier switchover
 	deadline time.Time
 }
 
@@ -54,22 +53,22 @@ func (s *standby) released() bool { return s.state == standbyDone && s.ours }
 // taking reports whether this node is starting the class that the peer has released.
 func (s *standby) taking() bool { return s.state == standbyDone && !s.ours }
 
-// becomeLeaving: this node has asked whether the other one takes a class.
+// becomeLeaving records this node's request that the peer take a class.
 func (c *Policy) becomeLeaving(class model.Class) {
 	c.standby = standby{state: standbyMe, ours: true, class: class, deadline: c.clock.Now.Add(StandbyReply)}
 }
 
-// becomeTaker: this node has promised to take a class; since is the number of the message that asked for it.
+// becomeTaker records that this node has agreed to take a class. since is the sequence number of the request.
 func (c *Policy) becomeTaker(class model.Class, since uint64) {
 	c.standby = standby{state: standbyOther, class: class, returns: c.displaced(class.Swap()), since: since, deadline: c.clock.Now.Add(2 * StandbyReply)}
 }
 
-// becomeWorking: scripts run for it.
+// becomeWorking records that the scripts of the switchover are running.
 func (s *standby) becomeWorking(state standbyState, now time.Time) {
 	s.state, s.working, s.deadline = state, true, now.Add(standbyRun)
 }
 
-// becomeReleased: all is stopped here, and the taker has its turn.
+// becomeReleased records that the class has stopped here, so that the taker can start it.
 func (s *standby) becomeReleased() { s.state, s.asked = standbyDone, true }
 
 func (c *Policy) endStandby() {
@@ -81,7 +80,7 @@ func (c *Policy) AskResources(p *roster.Peer, m *message.Message) {
 	class, ok := model.ParseClass(m.Get("rsc_hold"))
 	info := m.Get("info")
 	if c.state == policy.Shutdown {
-		return // the taker's word for what we have released
+		return // This is the taker's confirmation of what this node has released.
 	}
 	if !ok || c.state == policy.Init {
 		c.ignored(info, p)
@@ -96,7 +95,7 @@ func (c *Policy) AskResources(p *roster.Peer, m *message.Message) {
 	switch {
 	case info == "me":
 		if !own && !c.roster.AcceptReport(p, m) {
-			return // sent again on request; the other has gone on since
+			return // This is a retransmission, and the peer has sent a newer report.
 		}
 		c.askMe(p, own, class, seq)
 	case info == "other" && own:
@@ -111,7 +110,7 @@ func (c *Policy) AskResources(p *roster.Peer, m *message.Message) {
 		c.becomeOurs(s.class.Swap(), s.returns&s.class.Swap())
 		c.endStandby()
 	case info == "done" && !own && s.promised():
-		s.class = class // what it released, whatever it asked for first
+		s.class = class // What the peer has released counts, not what it requested.
 		c.take(p)
 	case info == "done" && !own && s.released():
 		c.log.Infof("Other node completed standby takeover of %s resources.", s.class)
@@ -122,22 +121,22 @@ func (c *Policy) AskResources(p *roster.Peer, m *message.Message) {
 		// The end of an acquisition after the other's graceful stop.
 	case info == "done" && p.ShutDown():
 	case info == "other" && s.requested():
-		// An answer to another request of ours: ours is still to be answered.
+		// This answers an earlier request. The current one is still open.
 	default:
 		c.ignored(info, p)
 		if !own && s.state == standbyNot {
-			c.report("") // tells the other that no hand-over is under way here
+			c.report("") // The peer learns that no switchover is in progress here.
 		}
 	}
 }
 
-// MayAsk: a standby request of our own makes sense now; else it is not even sent, so
-// that the other node never answers a request that this node has dropped.
+// MayAsk reports whether this node would accept its own standby request now. Otherwise the request is not sent, so that the peer
+// never answers one that this node has dropped.
 func (c *Policy) MayAsk() bool {
 	return !c.refused(c.roster.Self, true)
 }
 
-// refused: a standby request of p cannot be served now; the log says why.
+// refused reports whether a standby request of p must be refused now, and logs why.
 func (c *Policy) refused(p *roster.Peer, own bool) bool {
 	s := &c.standby
 	switch {
@@ -163,7 +162,7 @@ func (c *Policy) refused(p *roster.Peer, own bool) bool {
 func (c *Policy) ignored(info string, p *roster.Peer) {
 	l := model.Error
 	if info == "done" && c.standby.state == standbyNot {
-		l = model.Debug // the end of an acquisition of its own
+		l = model.Debug // This ends an acquisition that was not part of a switchover.
 	}
 	c.log.Logf(l, "Ignored standby message '%.20s' from %s in state %d", info, p.Name, c.standby.state)
 }
@@ -184,7 +183,7 @@ func (c *Policy) askMe(p *roster.Peer, own bool, class model.Class, seq uint64) 
 	c.out.Send(message.New("t", "ask_resources", "rsc_hold", class.String(), "info", "other"))
 }
 
-// release is our side of "other": give the class up and say so when it has ended.
+// release handles the peer's "other": it stops the class, and then sends "done".
 func (c *Policy) release() {
 	s := &c.standby
 	c.log.Infof("standby: %s can take our %s resources", c.other.Name, s.class)
@@ -210,9 +209,9 @@ func (c *Policy) release() {
 	})
 }
 
-// takeBack ends a standby in which groups could not be stopped: what was held is held again, beside what was taken over
-// meanwhile, and what did stop is started. A class that the other node holds, too, is not started; if all of it is stopped
-// here it stays there, or the other node would give way to a class that does not run.
+// takeBack cancels a switchover after a failed stop. This node holds the classes again, along with any taken over since, and
+// restarts the groups that did stop. A class that the peer holds too is not started. If it has stopped completely here, it stays
+// with the peer, which would otherwise give way to a class that does not run.
 func (c *Policy) takeBack(held, took model.Class, stuck []int) {
 	c.log.Critf("standby cancelled: not all resources could be stopped here")
 	var there model.Class
@@ -226,18 +225,18 @@ func (c *Policy) takeBack(held, took model.Class, stuck []int) {
 	c.endStandby()
 }
 
-// take is our side of the other's "done": start the class and say so when it has ended.
+// take handles the peer's "done": it starts the class, and then sends "done".
 func (c *Policy) take(p *roster.Peer) {
 	s := &c.standby
 	c.log.Infof("standby: acquire [%s] resources from %s", s.class, p.Name)
 	s.becomeWorking(standbyDone, c.clock.Now)
 	p.Claims.Holds &^= s.class
-	p.Unclean.Classes &^= s.class // it called stop for all of it
+	p.Unclean.Classes &^= s.class // The peer has stopped every group of the class.
 	class := s.class
 	j := c.gate.Start(c.groupsOf(class.Swap()), false, func(failed []int) {
 		c.log.Infof("Standby resource acquisition done [%s].", class)
 		if c.standby.state != standbyDone || c.standby.ours {
-			// Cancelled: the other died or restarted meanwhile; what runs here is ours, unless it has been given up since.
+			// The peer has died or restarted meanwhile. This node holds what it has started, unless it is releasing that.
 			c.becomeOurs(class.Swap()&^c.classOf(c.groups.Jobs.Releases()...), model.HoldNone)
 			c.report("")
 		} else {
@@ -248,7 +247,7 @@ func (c *Policy) take(p *roster.Peer) {
 	j.Direct = true
 }
 
-// cancelStandby ends a hand-over because the other is gone or starts anew.
+// cancelStandby abandons the switchover in progress, if any.
 func (c *Policy) cancelStandby() {
 	s := &c.standby
 	if s.state == standbyNot {
@@ -264,7 +263,7 @@ func (c *Policy) cancelStandby() {
 	*s = standby{}
 }
 
-// offerAgain: a hand-over of what could not be started here came to nothing.
+// offerAgain schedules a new offer of the failed groups after their switchover was cancelled.
 func (c *Policy) offerAgain() {
 	c.offers = map[int]uint64{}
 	c.giveUpAt = c.clock.Now.Add(offerAgain)
@@ -277,7 +276,7 @@ func (c *Policy) standbyTimers() {
 	}
 	if s.requested() {
 		c.log.Warnf("No reply to standby request.  Standby request cancelled.")
-		if s.crossed && c.cfg.Node > c.other.Name { // or both would try again, and meet again, for ever
+		if s.crossed && c.cfg.Node > c.other.Name { // Otherwise the retries would collide forever.
 			c.yieldsUntil = c.clock.Now.Add(2 * StandbyReply)
 		}
 	} else if s.released() && c.other.Claims.Holds.Swap()&s.class == s.class {
@@ -293,14 +292,13 @@ func (c *Policy) standbyTimers() {
 	c.failbackAt = c.clock.Now.Add(time.Second)
 }
 
-// considerFailback returns what we took over, when the other has become stable
-// (auto_failback on).
+// considerFailback gives back the class that this node took over, once the peer is stable (auto_failback on).
 func (c *Policy) considerFailback() {
 	c.failbackAt = time.Time{}
 	if c.cfg.AutoFailback != model.FailbackOn || c.held&c.took&model.HoldForeign == 0 || !c.otherAlive() || c.state != policy.Stable || c.life.InMaintenance() || c.other.InMaintenance() {
 		return
 	}
-	// After a partition both hold everything: that is settled elsewhere, not by a hand-over.
+	// After a partition both nodes hold everything. contest resolves that, not a switchover.
 	if !c.mayGive() || c.contested || c.other.Claims.Holds&model.HoldLocal != 0 {
 		c.log.Logf(model.Debug, "Auto failback delayed.")
 		c.failbackAt = c.clock.Now.Add(time.Second)
@@ -311,13 +309,13 @@ func (c *Policy) considerFailback() {
 		return
 	}
 	if !c.fitness.MayFailBack(c.other, c.groupsOf(model.HoldForeign)) {
-		c.failbackAt = model.Later(c.fitness.FailbackTime(c.other), c.clock.Now.Add(time.Second)) // or its mirrors are not whole
+		c.failbackAt = model.Later(c.fitness.FailbackTime(c.other), c.clock.Now.Add(time.Second)) // The mirrors may take longer to sync.
 		return
 	}
 	c.out.Send(message.New("t", "ask_resources", "rsc_hold", "foreign", "info", "me"))
 }
 
-// retry: hb_takeover was run here, of groups that are ours and could not be started: now they may.
+// retry handles hb_takeover on this node: it starts the held groups again whose start has failed.
 func (c *Policy) retry(class model.Class) {
 	var again []int
 	for _, g := range c.groupsOf(class & c.held) {
@@ -336,8 +334,8 @@ func (c *Policy) retry(class model.Class) {
 	})
 }
 
-// TakeoverRequest: hb_takeover was run on the other node; it is a standby of ours. As
-// in the original, failback becomes all.
+// TakeoverRequest turns hb_takeover on the peer into a standby request of this node. As in Heartbeat 3.0.6, "failback" means all
+// classes.
 func (c *Policy) TakeoverRequest(p *roster.Peer, m *message.Message) {
 	word := m.Get("rsc_hold")
 	class, ok := model.ParseClass(word)

@@ -10,11 +10,6 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file connects the node and its policies with package carrier.
-
-// This file lets a group go since a service in it fails here. It goes as with hb_standby: it stays
-// where it went until somebody moves it, or its home starts anew.
-
 // mayGive reports whether a switchover to the peer can begin now.
 func (c *Policy) mayGive() bool { return c.quiet() && !c.failover.BeingFenced(c.other) }
 
@@ -30,8 +25,8 @@ func (c *Policy) SwitchOver(g int, _ *roster.Peer) {
 	c.out.Send(message.New("t", "ask_resources", "rsc_hold", c.classOf(g).String(), "info", "me"))
 }
 
-// displaced returns the class that auto_failback shall return later, if the peer hands over offered now: its own groups,
-// when it lacks carrier for them. Like the result, offered is seen from this node.
+// displaced returns the class that auto_failback shall return later, if the peer releases offered now: its own groups, when it
+// lacks carrier for them. Like the result, offered is seen from this node.
 func (c *Policy) displaced(offered model.Class) model.Class {
 	if c.cfg.AutoFailback != model.FailbackOn || !c.carriers.Lacks(c.other.Index, c.groupsOf(model.HoldForeign)...) {
 		return model.HoldNone
@@ -64,7 +59,7 @@ func (c *Policy) GiveUp(g int) {
 	c.SwitchOver(g, c.other)
 }
 
-// FailsBack: the group is away from its home only because that was dead.
+// FailsBack reports whether auto_failback will return group i, which was taken over from its preferred node.
 func (c *Policy) FailsBack(i int) bool {
 	cl := c.classOf(i)
 	if c.cfg.AutoFailback != model.FailbackOn || c.other == nil {
@@ -75,14 +70,14 @@ func (c *Policy) FailsBack(i int) bool {
 
 func (c *Policy) Together(g int) []int { return c.groupsOf(c.classOf(g)) }
 
-// CouldLeave: two nodes hand over whole classes.
+// CouldLeave reports whether the peer can take the whole class of group g.
 func (c *Policy) CouldLeave(g int) bool {
 	p, cl := c.other, c.classOf(g)
 	if !c.movable(cl) || p.InMaintenance() {
 		return false
 	}
 	if !p.Heartbeatd && c.offers[g] == p.Generation() {
-		return false // it tells nothing of its services: once in each run of it is enough
+		return false // Heartbeat 3.0.6 does not report failed services, so each incarnation gets one offer.
 	}
 	for _, o := range c.Together(g) {
 		if c.fitness.Of(p, o).Grade == fitness.Unfit || c.fitness.MarkedAt(p, o) && !c.services.Offers(p.Index, o) || c.roster.StateOn(p, o) == model.GroupFailed {
@@ -92,8 +87,10 @@ func (c *Policy) CouldLeave(g int) bool {
 	return true
 }
 
+// Leave moves the class of a failed service as hb_standby would. The class stays on the peer until the operator moves it, or its
+// preferred node restarts.
 func (c *Policy) Leave(g int) {
-	if !c.other.Heartbeatd { // one of ours tells by its marks whether it may be asked again
+	if !c.other.Heartbeatd { // A heartbeatd peer reports its failed services, which decide about another offer.
 		c.offers[g] = c.other.Generation()
 	}
 	c.out.Send(message.New("t", "ask_resources", "rsc_hold", c.classOf(g).String(), "info", "me"))

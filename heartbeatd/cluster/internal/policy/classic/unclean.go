@@ -9,11 +9,9 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
-// This file is about a run of the other node that ended without saying goodbye and was
-// followed by another one within the dead time. A machine that crashed and booted runs
-// nothing. A daemon that was killed and started again leaves its scripts' services behind,
-// and a node of 3.0.6 then reports that it holds nothing. From outside both look the same.
-// Two runs of ours need no doubt: the second one asks the scripts.
+// This file handles a peer that restarts within deadtime without a clean shutdown. After a crash and a boot it runs nothing.
+// After a killed daemon its services still run, yet Heartbeat 3.0.6 reports that it holds nothing. Both cases look the same from
+// here. If both incarnations are heartbeatd, the report is reliable, because the new one checks its resources.
 
 // doubtful is the classes, seen from here, that may run on the other node although it
 // reports none of them. Without fencing nothing can be done about that.
@@ -24,15 +22,15 @@ func (c *Policy) doubtful() model.Class {
 	return c.other.Unclean.Classes.Swap()
 }
 
-// checkUncleanRestart compares what the new run reports with what the old one held, when the new
-// one is stable or has had its time. What it reports it has found; the rest is in doubt.
+// checkUncleanRestart compares what the peer's new incarnation reports with what the old one held, once the new one is stable or
+// has timed out (late). A class that it does not report may still run there.
 func (c *Policy) checkUncleanRestart(late bool) {
 	p := c.other
 	if late {
 		p.Unclean.Until = time.Time{}
 	}
 	if p.Unclean.Classes == model.HoldNone || p.Status == model.StatusDead || !c.state.Negotiates() {
-		return // the dead are reset anyway
+		return // A dead peer is fenced anyway.
 	}
 	r := &p.Claims
 	if r.Known {
@@ -55,13 +53,13 @@ func (c *Policy) checkUncleanRestart(late bool) {
 		return
 	}
 	if s := p.Fence(); s != nil && s.Generation >= p.Unclean.Gen {
-		return // its reset is under way
+		return // The peer is already being fenced.
 	}
 	c.log.Critf("node %s restarted without a clean shutdown: the resources that it held (%s) may still run there, so it will be fenced", p.Name, p.Unclean.Classes)
 	c.failover.Fence(p)
 }
 
-// trusted: the other node runs nothing but what it says.
+// trusted records that the peer runs only what it reports.
 func (c *Policy) trusted() {
 	c.other.Unclean = roster.UncleanRestart{}
 	c.other.Apply(member.FenceEnded)
@@ -70,7 +68,7 @@ func (c *Policy) trusted() {
 	}
 }
 
-// WasFenced: what runs up to gen left behind is gone.
+// WasFenced records that the leftovers of all incarnations up to gen are gone.
 func (c *Policy) WasFenced(p *roster.Peer, gen uint64) {
 	switch {
 	case p.Unclean.Classes == model.HoldNone:

@@ -49,7 +49,7 @@ func (ap *Applier) completable(g int) (resources []int) {
 	return resources
 }
 
-// completionLimit is how long that counts as a normal transition.
+// completionLimit is how long the start of absent resources counts as a normal transition.
 const completionLimit = 30 * time.Second
 
 func (ap *Applier) AbsentTroubles() (list []model.Trouble) {

@@ -25,16 +25,11 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/plan"
 )
 
-// This file is about a haresources that has changed when the daemon executes itself again. The
-// daemon compares the files; what it found comes with Saved. What runs here goes on, so what is
-// to be stopped or added in a running group can be done at once. A new group waits until it is
-// clear who has its class.
-
 // Applier brings the running groups in line with the configuration.
 type Applier struct {
 	NewGroupsAt time.Time
-	unadapted   []int  // have changed, and are stuck
-	postponed   func() // what a changed haresources means for what runs here
+	unadapted   []int  // changed groups whose stop had failed before the reload
+	postponed   func() // the stops of an edit, while maintenance mode delays them
 
 	cfg      *settings.Config
 	clock    *model.Clock
@@ -69,7 +64,8 @@ type Change struct {
 
 const newGroupPoll = time.Second
 
-// Apply queues the changes of running groups; the first Step begins with them.
+// Apply queues the changes that the daemon has found in haresources at a reload; the first Step begins with them. A running
+// group stays here, so it can be changed at once. A new group waits until its owner is known.
 func (ap *Applier) Apply(s Change) {
 	if ap.cfg.NoResources {
 		return
@@ -135,7 +131,7 @@ func (ap *Applier) SavedLines(kept []string) []plan.LineState {
 	return lines
 }
 
-// LogUnadapted says what adaptGroups has left out.
+// LogUnadapted logs the groups that Apply has skipped.
 func (ap *Applier) LogUnadapted() {
 	for _, g := range ap.unadapted {
 		ap.log.Warnf("group %s could not be stopped before the reload, so its new resources are not started until the group's next start", ap.cfg.Groups[g].Label())
@@ -151,7 +147,7 @@ func (ap *Applier) NewGroupTimers() {
 	ap.groups.Added = slices.DeleteFunc(ap.groups.Added, func(g groups.AddedGroup) bool { return ap.startNewGroup(g.Group, g.Moved) })
 }
 
-// startNewGroup starts a group if it is time. True: there is nothing to wait for any more.
+// startNewGroup starts a new group if it may start now. It returns false if the group must go on waiting.
 func (ap *Applier) startNewGroup(g int, moved bool) bool {
 	w, _ := ap.policy.Owner(g)
 	if ap.cfg.Mutated(mutation.StartWhatMoved) {

@@ -10,8 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/plan"
 )
 
-// This file connects the node with package holdings, which gives each resource one owner while haresources is edited.
-
+// OwnHoldings returns this node's claims for package holdings, which gives each resource one owner during an edit.
 func (ap *Applier) OwnHoldings() holdings.List {
 	list := holdings.List{}
 	for g := range ap.groups.Here {

@@ -8,14 +8,12 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
-// This file is failback_delay: a home that has come back gets its groups when it has been active for that time and the
-// mirrored disks of the groups are whole. Commands do not wait for it. In maintenance the time stands still.
-
+// FailbackTime returns when the preferred node will have been active for failback_delay. Commands do not wait for that.
 func (fj *Judge) FailbackTime(home *roster.Peer) time.Time {
 	return home.ActiveAt.Add(fj.cfg.FailbackDelay)
 }
 
-// MayFailBack tells whether groups may go home now.
+// MayFailBack reports whether the groups may fail back to home now. With failback_delay, their mirrors must be in sync too.
 func (fj *Judge) MayFailBack(home *roster.Peer, groups []int) bool {
 	if home.Report.Unchecked || fj.Of(home, groups...).Grade != Fit || !fj.carriers.AllowsFailback(home.Index, groups) {
 		return false
@@ -23,7 +21,7 @@ func (fj *Judge) MayFailBack(home *roster.Peer, groups []int) bool {
 	if fj.cfg.FailbackDelay == 0 {
 		return true
 	}
-	if fj.clock.Now.Before(home.GraceUntil) && !fj.cfg.Mutated(mutation.ReturnUnheard) { // this node stood still: the home may have booted meanwhile
+	if fj.clock.Now.Before(home.GraceUntil) && !fj.cfg.Mutated(mutation.ReturnUnheard) { // This node was suspended, and may have missed a reboot.
 		return false
 	}
 	if (fj.clock.Now.Before(fj.FailbackTime(home)) || !fj.storage.InSync(groups)) && !fj.cfg.Mutated(mutation.ReturnAtOnce) {
@@ -33,7 +31,7 @@ func (fj *Judge) MayFailBack(home *roster.Peer, groups []int) bool {
 	return true
 }
 
-// FailbackTimers lets the time stand still while somebody works on one of the two.
+// FailbackTimers pauses failback_delay while this node or the preferred node is in maintenance mode.
 func (fj *Judge) FailbackTimers() {
 	if fj.cfg.FailbackDelay == 0 {
 		return

@@ -21,12 +21,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 )
 
-// This file decides whether a node can serve a group. A failover after a failed check or a lost carrier avoids a node
-// that is unfit. A failback and a switchover interrupt a working service, so they avoid a doubtful node too.
-
-// This file covers the mirrors that no group names. They are in the status and can keep a group from moving, but they take no
-// part in the arbitration.
-
 // Outlet is what this package can request of the node.
 type Outlet interface {
 	OwnTroubles() []model.Trouble
@@ -56,6 +50,8 @@ func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *life
 		storage: storage, carriers: carriers, files: files, services: services, out: out}
 }
 
+// Grade is how well a node can serve a group. A failover after a failed check or a lost carrier avoids an Unfit node. A failback
+// and a switchover interrupt a working service, so they avoid a Doubtful node too.
 type Grade uint8
 
 const (
@@ -151,8 +147,9 @@ func (fj *Judge) MarkedAt(p *roster.Peer, g int) bool {
 	return fj.services.Marked(p.Index, g) && (p == fj.roster.Self || !fj.cfg.Mutated(mutation.MoveForEver))
 }
 
-// judgeUnassigned assumes that group g uses m if both can be active on one node. A group that names a mirror of its own
-// probably does not, so it may still fail over.
+// judgeUnassigned judges a mirror that no group names. Such a mirror can keep a group from moving, but takes no part in the
+// arbitration. Group g is assumed to use m if both can be active on one node. A group that names a mirror of its own probably
+// does not, so it may still fail over.
 func (fj *Judge) judgeUnassigned(p *roster.Peer, g int, m mirror.MirrorView) (Grade, string) {
 	if m.Primary == (p == fj.roster.Self) {
 		return Fit, ""

@@ -1,5 +1,5 @@
-// Package legacy is the policy of "auto_failback legacy". Each node asks for the groups that prefer it, and starts one only
-// after the peer has answered that it is stopped there.
+// Package legacy is the policy of two nodes with "auto_failback legacy". Each node requests the groups that prefer it, and
+// starts one after the peer has answered that it is stopped there, or when the peer is down and runs nothing.
 package legacy
 
 import (
@@ -46,9 +46,9 @@ type Policy struct {
 
 	other  *roster.Peer
 	stops  bool
-	asking map[int]time.Time // own groups asked for and not answered: when to ask again
-	giving map[int]bool      // groups being stopped for the other
-	parted bool              // the other returned after a partition while this node was in maintenance
+	asking map[int]time.Time // when to repeat each unanswered request for a group
+	giving map[int]bool      // groups being stopped for the peer
+	parted bool              // the peer returned from a partition while this node was in maintenance mode
 }
 
 // New returns the initial state.
@@ -62,22 +62,21 @@ func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *life
 
 const legacyAskAgain = 10 * time.Second
 
-// alone: there is no other, or it is dead and cannot run anything.
+// alone reports whether there is no peer, or the peer is known to run nothing.
 func (l *Policy) alone() bool {
 	return l.other == nil || l.other.RunsNothing()
 }
 
 func (l *Policy) Joined() {
 	if l.other != nil && l.other.Status == model.StatusDead {
-		return // recovery takes everything
+		return // The failover takes all groups.
 	}
 	for _, g := range l.cfg.GroupsOf(l.cfg.Node) {
 		l.askFor(g)
 	}
 }
 
-// PeerActive: the other may have been dead when we looked, and alive again before it
-// was fenced.
+// PeerActive requests this node's groups. The peer may have been dead at Joined, and have returned before it was fenced.
 func (l *Policy) PeerActive(p *roster.Peer) {
 	if !l.operating() {
 		return
@@ -97,8 +96,7 @@ func (l *Policy) askFor(g int) {
 	if l.life.InMaintenance() {
 		return
 	}
-	// Asked for also if it runs here already: after a restart in place the other may
-	// have started it in the meantime.
+	// A group that already runs here is requested too, because the peer may have started it while this daemon restarted.
 	if l.alone() {
 		l.start(g)
 		return
@@ -131,7 +129,7 @@ func (l *Policy) find(key string) int {
 func (l *Policy) Message(p *roster.Peer, t string, m *message.Message) bool {
 	switch t {
 	case policy.TypeOverheard:
-		// A real node that became active before it heard us starts its groups unasked.
+		// A Heartbeat 3.0.6 peer that became active before it had contact starts its groups without a request.
 		if g := l.find(m.Get("ipaddr")); g >= 0 && l.groups.Here[g].State != model.GroupStopped {
 			l.log.Warnf("%s is starting group %s without requesting it: stopping the group on this node", p.Name, l.cfg.LabelOf(m.Get("ipaddr")))
 			l.requested(p, m.Get("ipaddr"))
@@ -156,13 +154,13 @@ func (l *Policy) Message(p *roster.Peer, t string, m *message.Message) bool {
 	return false
 }
 
-// requested: the other asks for a group of its own. Held here, it is stopped first.
+// requested answers the peer's request for a group that prefers the peer. If the group runs here, it is stopped first.
 func (l *Policy) requested(p *roster.Peer, key string) {
 	g := l.find(key)
 	if g < 0 || l.cfg.Groups[g].Home != p.Name {
 		return
 	}
-	gen := p.Generation() // an answer to a run that has ended must not start anything in the next
+	gen := p.Generation() // An answer to one incarnation must not start anything in the next.
 	answer := func(own string) {
 		l.out.Send(message.New("t", "ip-request-resp", "dest", p.Name, "ipaddr", key, "weown", own, "ok", "OK", "hbd_for", model.Hex(gen)))
 	}
@@ -178,7 +176,7 @@ func (l *Policy) requested(p *roster.Peer, key string) {
 		return
 	}
 	if l.groups.Here[g].State == model.GroupRunning && l.failover.RefusesTarget(p) {
-		return // it asks again
+		return // The peer repeats its request.
 	}
 	l.giving[g] = true
 	own := "no"
@@ -190,7 +188,7 @@ func (l *Policy) requested(p *roster.Peer, key string) {
 		}
 		answer(own)
 	})
-	// It may only have waited for other scripts. A stop that fails would leave a group here that runs on the other node.
+	// The job may only have waited for other scripts. If a needless stop failed, this node would keep a group that the peer runs.
 	j.StillWanted = func() bool {
 		if l.groups.Here[g].State != model.GroupStopped {
 			own = "yes"
@@ -225,7 +223,7 @@ func (l *Policy) PeerLeft(p *roster.Peer) {
 
 func (l *Policy) PeerRestarted(p *roster.Peer) { p.Claims.Forget() }
 
-// PeerReturned: both may run everything. Each keeps its own groups and stops the other's.
+// PeerReturned ends a partition, after which both nodes may run every group. This node stops those that it loses to p.
 func (l *Policy) PeerReturned(p *roster.Peer) {
 	p.Claims.Forget()
 	if l.life.InMaintenance() {
@@ -259,7 +257,7 @@ func (l *Policy) Saved() policy.Saved {
 }
 
 func (l *Policy) Timers() {
-	for g := range l.cfg.Groups { // in order: maps decide nothing
+	for g := range l.cfg.Groups { // Map order must not decide anything.
 		at, ok := l.asking[g]
 		if ok && l.clock.Due(at) {
 			l.askFor(g)

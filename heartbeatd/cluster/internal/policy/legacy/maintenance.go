@@ -10,7 +10,7 @@ import (
 
 func (l *Policy) BeginMaintenance() { clear(l.asking) }
 
-// LeaveAlone: p's heartbeat was stopped in maintenance. What it does not run of ours is started.
+// LeaveAlone starts the groups that prefer this node, except those that p may have left running in maintenance mode.
 func (l *Policy) LeaveAlone(p *roster.Peer) {
 	for _, g := range l.cfg.GroupsOf(l.cfg.Node) {
 		if !l.roster.MayRunOn(p, g) {
@@ -19,7 +19,7 @@ func (l *Policy) LeaveAlone(p *roster.Peer) {
 	}
 }
 
-// EndMaintenance also makes up for a return after a partition: the other node may not have missed this one, and asks for nothing then.
+// EndMaintenance also resolves a partition that has ended meanwhile. A peer that has not noticed it requests nothing.
 func (l *Policy) EndMaintenance() {
 	stay := l.groups.Running()
 	if p := l.other; l.parted && p.Stays() && !l.cfg.Mutated(mutation.ForgetReturn) {

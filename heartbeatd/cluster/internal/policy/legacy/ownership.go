@@ -26,16 +26,16 @@ func (l *Policy) Owner(g int) (model.Ownership, string) {
 	case l.groups.Here[g].State == model.GroupRunning || l.alone():
 		return model.Ours, ""
 	case l.other.Status == model.StatusDead:
-		return model.Unsettled, "" // it waits for the reset
+		return model.Unsettled, "" // The peer has not been fenced yet.
 	case !l.other.Proved():
-		return model.Unsettled, "" // it is asked for the group when it is active
+		return model.Unsettled, "" // The group is requested once the peer is active.
 	case l.cfg.Groups[g].Home == l.cfg.Node:
 		return model.Ours, ""
 	}
 	return model.Theirs, l.other.Name
 }
 
-// ScriptRequest: req_resource was run here. Whoever has the group is asked for it.
+// ScriptRequest handles req_resource on this node by requesting the group from the peer.
 func (l *Policy) ScriptRequest(key string) {
 	g := l.find(key)
 	if g < 0 || l.cfg.Groups[g].Home != l.cfg.Node || l.groups.Here[g].State == model.GroupRunning || !l.groups.Jobs.Idle() {
@@ -52,8 +52,8 @@ func (l *Policy) StartEnded(failed []int) {
 	}
 }
 
-// groupsLostTo returns the groups that p keeps if both nodes run them. This protocol has no reports, and what p last said
-// of its groups may be older than the partition, so p is taken to run all groups that prefer it.
+// groupsLostTo returns the groups that p keeps if both nodes run them. This protocol has no reports, and the last status of p
+// may be older than the partition, so p is taken to run all groups that prefer it.
 func (l *Policy) groupsLostTo(p *roster.Peer) []int {
 	return slices.DeleteFunc(append(l.cfg.GroupsNotOf(l.cfg.Node), l.cfg.GroupsOf(l.cfg.Node)...), func(g int) bool {
 		cl := l.roster.ClassAt(l.roster.Self, g)
@@ -64,7 +64,7 @@ func (l *Policy) groupsLostTo(p *roster.Peer) []int {
 
 func (l *Policy) FenceRank(p *roster.Peer) arbiter.Rank { return l.failover.RankOfSides(p) }
 
-// With auto_failback legacy nobody takes a group back that its home could not start.
+// Offered is always true: in legacy mode, no node takes back a group that its preferred node could not start.
 func (l *Policy) Offered(int) bool { return true }
 
 func (l *Policy) StartAgain(g int) bool {

@@ -39,7 +39,7 @@ func (k *Policy) Timers() {
 	k.askUnknown()
 	for _, p := range k.roster.Others {
 		if p.Alive() {
-			k.settle(p, false) // its word may have come while scripts ran here
+			k.settle(p, false) // Its report may have arrived while scripts ran here.
 		}
 	}
 	var want []int
@@ -67,7 +67,7 @@ func (k *Policy) Timers() {
 	}
 }
 
-// maybeStable: a starting node waits for the word of every living one.
+// maybeStable ends the startup once every live peer has reported, or settleTime has passed.
 func (k *Policy) maybeStable() {
 	if !k.clock.Due(k.startsAt) {
 		for _, p := range k.roster.Others {
@@ -83,7 +83,7 @@ func (k *Policy) maybeStable() {
 	k.soon()
 }
 
-// retryFences: the node that was to reset a dead one died itself.
+// retryFences reconsiders the dead nodes that are still unfenced, because the node that was to fence them may have died.
 func (k *Policy) retryFences() {
 	if k.pair() != nil {
 		return
@@ -115,8 +115,8 @@ func (k *Policy) expire() {
 	}
 }
 
-// askUnknown asks living nodes that have not told what they hold: their report was lost
-// in a partition, or they never noticed that there was one.
+// askUnknown requests the missing reports of live peers. A report may have been lost in a partition, or the peer may not have
+// noticed the partition.
 func (k *Policy) askUnknown() {
 	if k.clock.Now.Before(k.askAt) {
 		return // every report that comes in leads here
@@ -138,7 +138,7 @@ func (k *Policy) dropClaim(g *group) {
 	}
 }
 
-// claim asks every living node of ours for the groups.
+// claim requests the groups from every live heartbeatd peer.
 func (k *Policy) claim(want []int) {
 	k.claimID++
 	asked := k.asked()
@@ -165,8 +165,8 @@ func (k *Policy) claim(want []int) {
 	k.won()
 }
 
-// stopAwaiting: p has left, or is dead and gone. With no_quorum a claim that waited for it is made again: those who have
-// granted it may be no majority, and p may have been the only one that knew the owner.
+// stopAwaiting stops waiting for grants from p, which has left or is down. With no_quorum such a claim is made again: the nodes
+// that have granted it may not be a majority, and p may have been the only one that knew the owner.
 func (k *Policy) stopAwaiting(p *roster.Peer) {
 	for i := range k.placed {
 		g := &k.placed[i]
@@ -224,7 +224,7 @@ func (k *Policy) acquire(groups ...int) {
 	})
 }
 
-// release stops groups; they stay ours on the wire until the scripts have ended.
+// release stops groups. They are reported as held until the scripts have ended.
 func (k *Policy) release(groups []int, to *roster.Peer) {
 	k.groups.InBatches(groups, func(groups []int) { k.releaseTogether(groups, to) })
 }
@@ -274,11 +274,11 @@ func (k *Policy) Message(p *roster.Peer, t string, m *message.Message) bool {
 	return false
 }
 
-// answerClaim answers a claim.
+// answerClaim grants p those of the claimed groups that have no owner and no better claimant.
 func (k *Policy) answerClaim(p *roster.Peer, m *message.Message) {
 	wanted := k.parse(m.Get("hbd_groups"))
 	if !p.Proved() || !k.roster.AcceptReport(p, m) {
-		wanted = nil // it has gone on since; and an older report would say nothing about a claim
+		wanted = nil // The claim may be stale. Accepting one also rules out older reports, which would not list it.
 	}
 	yes := make([]bool, len(k.placed))
 	asked := k.peersOf(m.Get("hbd_asked"))

@@ -16,16 +16,8 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file is what three nodes or more have to agree on about a dead one: who resets it,
-// which of its runs that was for, and what it may run as long as nobody could.
-//
-// A dead node that was not reset may be alive behind a cut, with nodes that we do not hear,
-// and they all follow the same rules. So a group may be started in spite of it if
-//   - it is not the one that had it last, asked for it, or was promised it, and
-//   - the nodes that are asked are more than half of all, and this one heard from it in this
-//     run what it had (then its side is the smaller one, and starts nothing that it did not
-//     have), or the node that had the group last is among those asked (then its side
-//     lacks that node, and waits for it).
+// This file lets three or more nodes agree on a dead node: which node fences it, which incarnation was fenced, and what it may
+// run until then.
 
 // FenceRank allows for a peer that runs classic, while "failover per-group" is turned on or off. As the second node in
 // ha.cf, such a peer can wait for one delay although only it serves. The first node must then wait for two.
@@ -37,7 +29,7 @@ func (k *Policy) FenceRank(p *roster.Peer) arbiter.Rank {
 	return delays
 }
 
-// IsFencer: the first living node of ours resets the dead one, the others wait for word.
+// IsFencer reports whether this node fences p. The first live heartbeatd node does, and the others wait for its report.
 func (k *Policy) IsFencer(p *roster.Peer) bool {
 	if k.life.InMaintenance() || p.Unmanaged() {
 		return false
@@ -46,7 +38,7 @@ func (k *Policy) IsFencer(p *roster.Peer) bool {
 		return true
 	}
 	if k.state == policy.Init || k.state == policy.Starting {
-		return false // the others may still say which run of it was the last
+		return false // The peers may still report a later incarnation of p.
 	}
 	for _, q := range k.roster.Nodes {
 		if q == p || q.Leaving() || q.InMaintenance() {
@@ -62,7 +54,7 @@ func (k *Policy) IsFencer(p *roster.Peer) bool {
 	return true
 }
 
-// FencedBy: another node reset p.
+// FencedBy handles a peer's message that it has fenced a node.
 func (k *Policy) FencedBy(from *roster.Peer, m *message.Message) {
 	p := k.roster.OtherNode(m.Get("node"))
 	if from == k.roster.Self || p == nil || m.Get("result") != "OK" {
@@ -70,7 +62,7 @@ func (k *Policy) FencedBy(from *roster.Peer, m *message.Message) {
 	}
 	gen, err := transport.HexField(m, model.FieldHeartbeatd+"_gen")
 	if err != nil || gen != p.Generation() {
-		return // it was for another run
+		return // Another incarnation was fenced.
 	}
 	if _, ok := m.Lookup(model.FieldHeartbeatd + "_gen"); !ok {
 		return
@@ -91,8 +83,8 @@ func (k *Policy) had(p *roster.Peer, i int) {
 	g.last, g.lastGen, g.lastEnd = p, p.Generation(), time.Time{}
 }
 
-// involved: p had group i last, asked for it, was promised it, or may have got it from a node that fell silent together
-// with it: behind a cut the two go on, until one after the other is reset.
+// involved reports whether p had group i last, claimed it, was promised it, or may have got it from a node that was lost at the
+// same time. In a partition those two nodes go on together until each is fenced.
 func (k *Policy) involved(p *roster.Peer, i int) bool {
 	g := &k.placed[i]
 	if !g.lastEnd.IsZero() && p.LastStatus.Sub(g.lastEnd).Abs() < k.cfg.Deadtime && !k.cfg.Mutated(mutation.ForgetCompany) {
@@ -109,7 +101,7 @@ func (k *Policy) involved(p *roster.Peer, i int) bool {
 	return false
 }
 
-// frozen: group i waits until a dead node is reset, whoever would start it.
+// frozen reports whether no node may start group i until a dead node has been fenced.
 func (k *Policy) frozen(i int) bool {
 	for _, p := range k.roster.Others {
 		if p.Unfenced() && k.involved(p, i) {
@@ -125,7 +117,10 @@ func (k *Policy) blocked(i int, asked []*roster.Peer) bool {
 	return slices.ContainsFunc(k.roster.Others, func(p *roster.Peer) bool { return k.blockedBy(p, i, asked) })
 }
 
-// blockedBy applies the rule at the top of this file to one node.
+// blockedBy reports whether p is dead and unfenced, and keeps a claimant from group i. p may be alive in another partition,
+// whose nodes follow the same rules. So the group may start only if p is not involved with it, and either
+//   - the last owner is among the asked nodes, so that the partition of p waits for that owner, or
+//   - the asked nodes are a majority, and p has reported to this incarnation. A minority starts nothing that it did not have.
 func (k *Policy) blockedBy(p *roster.Peer, i int, asked []*roster.Peer) bool {
 	if !p.Unfenced() {
 		return false
@@ -144,7 +139,7 @@ func (k *Policy) blockedBy(p *roster.Peer, i int, asked []*roster.Peer) bool {
 	return k.alone(asked) || !p.HasReported()
 }
 
-// asked is the nodes that a claim of ours would need now, this one included.
+// asked returns the nodes that would have to grant a claim of this node now, beginning with this node.
 func (k *Policy) asked() []*roster.Peer {
 	a := []*roster.Peer{k.roster.Self}
 	for _, p := range k.roster.Others {
@@ -164,8 +159,8 @@ func (k *Policy) peersOf(s string) (ps []*roster.Peer) {
 	return ps
 }
 
-// fenceReport lists which dead nodes wait for a reset, and which were reset, with
-// the run that this is about: a node that never heard them does not know it.
+// fenceReport lists the dead nodes that await fencing, and those that have been fenced. Each comes with its generation, which a
+// node that never had contact with it does not know.
 func (k *Policy) fenceReport() [2]string {
 	var dead, reset []string
 	for _, p := range k.roster.Others {
@@ -198,7 +193,7 @@ func (k *Policy) readFenceReport(m *message.Message) {
 		if gen <= p.Generation() {
 			return
 		}
-		// It had a run that we never heard. A reset that we know of was not for that one.
+		// This node has missed an incarnation of p. Any fencing that it knows of was for an earlier one.
 		p.SetGeneration(gen)
 		p.DeclaredGen = gen
 		p.FormerSeq, p.StatusSeq, p.ReportSeq, p.Report.Seq = 0, 0, 0, 0 // Otherwise its messages would be dropped as older ones.
@@ -215,7 +210,7 @@ func (k *Policy) readFenceReport(m *message.Message) {
 	})
 }
 
-// AwaitFence: the node that resets p may not know which run of it we heard last.
+// AwaitFence sends a report, because the node that fences p may not know the latest generation of p.
 func (k *Policy) AwaitFence(p *roster.Peer) {
 	if k.state == policy.Stable {
 		k.report("")

@@ -13,7 +13,7 @@ func (k *Policy) BeginMaintenance() {
 		}
 	}
 	if k.state != policy.Init {
-		k.report("") // frees what others granted us
+		k.report("") // This frees the groups that the peers have granted to this node.
 	}
 }
 
@@ -47,7 +47,7 @@ func (k *Policy) EndMaintenance() {
 	k.soon()
 }
 
-// refuses a command in maintenance.
+// refuses reports whether maintenance mode forbids a switchover, and logs it.
 func (k *Policy) refuses() bool {
 	if k.life.InMaintenance() {
 		k.log.Warnf("%s: it neither releases nor takes over groups; run \"hb_maint off\" to end maintenance mode", k.roster.MaintenanceText(k.roster.Self))

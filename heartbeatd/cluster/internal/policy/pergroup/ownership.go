@@ -19,7 +19,7 @@ func (k *Policy) MayRun(p *roster.Peer, i int) bool {
 		granted := k.placed[i].held && !k.groups.Here[i].Interrupted && !k.groups.Here[i].Parked
 		return !granted && !p.HasReported()
 	}
-	return k.blockedBy(p, i, asked) // A majority can rule out a dead peer that has not been fenced (resets.go).
+	return k.blockedBy(p, i, asked) // A majority can rule out a dead peer that has not been fenced.
 }
 
 func (k *Policy) SendsReports() bool { return true }
@@ -42,7 +42,7 @@ func (k *Policy) Owner(i int) (model.Ownership, string) {
 	if g.held {
 		return model.Ours, ""
 	}
-	return model.Unsettled, "" // it is claimed by somebody soon
+	return model.Unsettled, "" // A node will claim it soon.
 }
 
 func (k *Policy) StartEnded(failed []int) {

@@ -1,7 +1,7 @@
 // Package pergroup places each group on its own. It is the policy of three or more nodes, and of two with "failover
 // per-group".
 //
-// A node starts a group only after every live peer has granted its claim, and a node grants a group to one claimant at a
+// A node starts a group only after every live heartbeatd peer has granted its claim, and grants a group to one claimant at a
 // time. Otherwise several survivors would take the groups of a dead node.
 package pergroup
 
@@ -35,9 +35,8 @@ type Outlet interface {
 	Send(m *message.Message)
 }
 
-// Policy is the policy of three nodes or more, which the original cannot do (there every
-// survivor takes a dead node's groups). Ownership is kept for each group; before a node
-// starts one, every other living node of ours must grant it:
+// Policy tracks the owner of each group. Heartbeat 3.0.6 has no equivalent: there, every survivor takes a dead node's
+// groups. A start needs this exchange:
 //
 //	unowned group, we are its first candidate --hbd_claim--> all
 //	all --hbd_grant yes/no--> claimant; all yes: start it and report; one no: try later
@@ -66,15 +65,15 @@ type Policy struct {
 	services *supervise.Supervisor
 	out      Outlet
 
-	names []string // names of the groups in messages: home/key
+	names []string // names of the groups in messages: preferred node/key
 	index map[string]int
 
 	state    policy.Phase
-	startsAt time.Time // when we stop waiting for reports of the others
+	startsAt time.Time // when startup stops waiting for the peers' reports
 	evalAt   time.Time
 	placed   []group
 	claimID  uint64
-	askAt    time.Time // nobody is asked again before
+	askAt    time.Time // earliest time of the next request for reports
 	reportAt time.Time // The results of the jobs that have ended are reported then.
 
 	sentState  policy.Phase // The last report had this state
@@ -94,11 +93,11 @@ func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *life
 	return k
 }
 
-// group is what we do with one group.
+// group is the placement state of one group.
 type group struct {
-	held    bool // ours: from the last grant until its scripts have stopped
+	held    bool // held by this node, from the last grant until its scripts have stopped
 	took    bool // its owner was declared dead
-	away    bool // we handed it over by command: others first
+	away    bool // released on purpose, so other nodes have priority
 	lost    bool // its owner was declared dead and nobody has it yet
 	pinned  bool // of two nodes: the peer gave it up on purpose, so it does not fail back
 	busy    bool // a job for it is queued or runs
@@ -115,8 +114,8 @@ type group struct {
 	grantee *roster.Peer // to whom we granted it
 
 	last    *roster.Peer // who had it last, as far as we know, this node included
-	lastGen uint64       // its run then
-	lastEnd time.Time    // when that was lost; zero: it was not
+	lastGen uint64       // the generation of last at that time
+	lastEnd time.Time    // when that incarnation was lost, or zero
 }
 
 const (
@@ -152,7 +151,7 @@ func (k *Policy) Restore(saved policy.Saved) {
 		k.placed[i].away = slices.Contains(saved.Away, g.Key)
 		k.placed[i].pinned = slices.Contains(saved.Pinned, g.Key)
 		if slices.Contains(saved.Idle, g.Key) {
-			k.placed[i].held = true // on paper: another node may have had it since
+			k.placed[i].held = true // This is only a claim: another node may have had the group since.
 		}
 	}
 }
@@ -195,7 +194,7 @@ func (k *Policy) soon() {
 	}
 }
 
-// settle resolves the conflicts about groups that p holds too (conflict.go). If tell is set, the winner repeats its claim,
+// settle resolves the conflicts about groups that p holds too (policy.GivesWay). If tell is set, the winner repeats its claim,
 // but at most once a second, because the loser answers with its own until its scripts have ended.
 func (k *Policy) settle(p *roster.Peer, tell bool) {
 	if k.state != policy.Stable || !p.Negotiates() {
@@ -214,7 +213,7 @@ func (k *Policy) settle(p *roster.Peer, tell bool) {
 			k.log.Critf("both %s and %s run group %s: %s stops it, because %s is in maintenance mode", k.cfg.Node, p.Name, k.cfg.Groups[i].Label(), k.cfg.Node, p.Name)
 			k.release([]int{i}, nil)
 		case k.life.InMaintenance(), p.InMaintenance():
-		case lose && k.groups.Here[i].State == model.GroupStuck: // it was tried
+		case lose && k.groups.Here[i].State == model.GroupStuck: // The stop has already failed.
 		case lose:
 			k.log.Critf("both %s and %s run group %s: %s stops it", k.cfg.Node, p.Name, k.cfg.Groups[i].Label(), k.cfg.Node)
 			k.release([]int{i}, nil)
@@ -245,7 +244,7 @@ func (k *Policy) PeerProved(p *roster.Peer) {
 
 func (k *Policy) PeerRestarted(p *roster.Peer) {
 	if k.pair() != nil {
-		p.NoteRestart(k.clock.Now) // If there is any, classic takes over and resolves it.
+		p.NoteRestart(k.clock.Now) // If the restart was unclean, classic takes over and resolves it.
 	}
 	held := p.Claims.Groups.Held
 	for i := range k.placed {
@@ -261,8 +260,8 @@ func (k *Policy) PeerRestarted(p *roster.Peer) {
 	k.soon()
 }
 
-// MayHold: a node that did not take its leave may run anything by now. It may hold
-// nothing as we lose it, and take over later what it believes us to have lost.
+// MayHold is true unless p has shut down cleanly. Even if p held nothing when contact was lost, it may since have taken over
+// from the nodes that it considers dead.
 func (k *Policy) MayHold(p *roster.Peer) bool { return !p.ShutDown() }
 
 func (k *Policy) TakeOver(p *roster.Peer) {
@@ -311,7 +310,7 @@ func (k *Policy) losesTo(p *roster.Peer, i int) bool {
 		policy.Claim{Maintenance: p.InMaintenance(), Runs: k.roster.MayRunOn(p, i), Took: p.Claims.Groups.Took[i], Rank: k.rank(p, i)})
 }
 
-// groupReport is all that a report of the many policy says about one group.
+// groupReport is all that a report contains about one group.
 type groupReport struct {
 	held, took, away, failed, claimed bool
 	offered                           *roster.Peer

@@ -12,11 +12,7 @@ import (
 
 // This file decides which node should run a group under per-group failover.
 
-// This file is the lines "prefer" of haext.cf: where a group goes that its home cannot have, with three nodes and more.
-// All nodes have to judge alike, or two of them would wait for each other. So the order counts only while all living
-// nodes have the same haext.cf; a node that must not have a group never takes it.
-
-// eligible: p could run group i. Who gave it up, or had a service of it fail, is asked only when nobody else is left.
+// eligible reports whether p could run group i. A node that gave it up, or where its service failed, counts only with awayToo.
 func (k *Policy) eligible(p *roster.Peer, i int, awayToo bool) bool {
 	if k.failover.BeingFenced(p) || !k.ready(p) || !k.canRun(p, i) {
 		return false
@@ -88,8 +84,8 @@ func (k *Policy) firstOf(i int, acceptable func(*roster.Peer) bool) *roster.Peer
 	return nil
 }
 
-// awaits: a better candidate for group i has just begun as this node has, and says in a moment that it is ready. Nobody
-// waits for it with what a dead node has left behind.
+// awaits reports whether a better candidate for group i is starting, and will be ready in a moment. The groups of a dead node do
+// not wait for it.
 func (k *Policy) awaits(i int) bool {
 	if k.placed[i].lost || k.cfg.Mutated(mutation.StartBeforeHome) {
 		return false
@@ -101,7 +97,7 @@ func (k *Policy) awaits(i int) bool {
 	})
 }
 
-// unowned: nobody has group i, and nobody who may have it is unaccounted for.
+// unowned reports whether no node has group i, and every node that may have it is accounted for.
 func (k *Policy) unowned(i int, claimant *roster.Peer, asked []*roster.Peer) bool {
 	g := &k.placed[i]
 	if g.held || g.busy || k.groups.Here[i].State == model.GroupStuck || k.pairIsUnsettled() {
@@ -114,7 +110,7 @@ func (k *Policy) unowned(i int, claimant *roster.Peer, asked []*roster.Peer) boo
 		if p == claimant {
 			continue
 		}
-		// Nobody speaks for a living node that the claimant does not ask, and that has not told this one what it holds.
+		// A live node may hold the group if its report is missing here and the claimant does not need its grant.
 		untold := p.Alive() && p.ReportIsMissing() && !slices.Contains(asked, p)
 		if k.keptBy(p, i, asked) || untold || k.has(p, i) || !p.Proved() && p.Alive() {
 			return false
@@ -129,10 +125,10 @@ func (k *Policy) keptBy(p *roster.Peer, i int, asked []*roster.Peer) bool {
 	return p.Unmanaged() && (k.roster.MayRunOn(p, i) || (k.roster.MayHaveReturned(p) && k.alone(asked)))
 }
 
-// alone: the nodes that are asked are no majority, and may all have been down.
+// alone reports whether the asked nodes are not a majority, so that they may all have been down.
 func (k *Policy) alone(asked []*roster.Peer) bool { return 2*len(asked) <= len(k.roster.Nodes) }
 
-// reserved: somebody released group i for a certain living node.
+// reserved returns the live node for which group i was released, or nil.
 func (k *Policy) reserved(i int) *roster.Peer {
 	if p := k.placed[i].offered; p != nil && p.Active() {
 		return p
@@ -147,15 +143,16 @@ func (k *Policy) reserved(i int) *roster.Peer {
 	return nil
 }
 
-// agreed: no living node has another haext.cf, or knows none.
+// agreed reports whether all live nodes have the same haext.cf.
 func (k *Policy) agreed() bool {
 	return !slices.ContainsFunc(k.roster.Others, func(p *roster.Peer) bool {
 		return p.Alive() && (p.Report.Differs(settings.SameSettings) || p.Report.NoSettings)
 	})
 }
 
-// rank is the place of a node among the candidates of a group: its home, those that are preferred, then
-// the nodes that follow the home in ha.cf, round the circle.
+// rank returns the place of p among the candidates for group i: first the preferred node, then those of the "prefer" line, then
+// those after the preferred node in ha.cf, wrapping around. All nodes must rank alike, or two would wait for each other, so
+// "prefer" counts only while they have the same haext.cf. A node that is not allowed the group never takes it (canRun).
 func (k *Policy) rank(p *roster.Peer, i int) int {
 	g := &k.cfg.Groups[i]
 	home := k.roster.ByName[g.Home]

@@ -31,7 +31,7 @@ func (k *Policy) parse(s string) []bool {
 	return b
 }
 
-// report tells everything: our reports are absolute.
+// report sends this node's complete state, never a difference.
 func (k *Policy) report(info string) {
 	k.reportAt, k.sentState, k.sentFences = time.Time{}, k.state, k.fenceReport()
 	for i := range k.placed {
@@ -60,7 +60,7 @@ func (k *Policy) report(info string) {
 	k.out.Send(m)
 }
 
-// class is the summary in the original's words.
+// class summarizes the held groups for Heartbeat's field rsc_hold.
 func (k *Policy) class() model.Class {
 	if k.pair() != nil {
 		return k.pairClass()
@@ -152,7 +152,7 @@ func (k *Policy) Resource(p *roster.Peer, m *message.Message) {
 	k.soon()
 }
 
-// guess makes group lists from the class of a real node.
+// guess derives the group lists of a peer that reports only classes, as Heartbeat 3.0.6 does.
 func (k *Policy) guess(p *roster.Peer) {
 	v := &p.Claims.Groups
 	*v = roster.GroupClaims{Held: make([]bool, len(k.names)), Took: make([]bool, len(k.names))}

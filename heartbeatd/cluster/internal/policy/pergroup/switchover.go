@@ -13,8 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file handles hb_standby and hb_takeover with the name of a group.
-
 // onlyFencedTakers reports whether every other node that could run group i is being fenced, and logs it.
 func (k *Policy) onlyFencedTakers(i int) bool {
 	var fenced *roster.Peer
@@ -52,7 +50,7 @@ func (k *Policy) considerFailback(i int) {
 	k.release([]int{i}, home)
 }
 
-// AskResources: hb_standby here. The groups go to whoever is next.
+// AskResources handles hb_standby on this node. Each group goes to its next candidate.
 func (k *Policy) AskResources(p *roster.Peer, m *message.Message) {
 	class, ok := model.ParseClass(m.Get("rsc_hold"))
 	if p == k.roster.Self && ok && m.Get("info") == "me" {
@@ -60,8 +58,7 @@ func (k *Policy) AskResources(p *roster.Peer, m *message.Message) {
 	}
 }
 
-// TakeoverRequest: hb_takeover on p. Whoever has the groups hands them to it; p itself
-// forgets what kept it from running them.
+// TakeoverRequest handles hb_takeover on p. The owners release the groups for p, and p clears what kept it from running them.
 func (k *Policy) TakeoverRequest(p *roster.Peer, m *message.Message) {
 	if class, ok := model.ParseClass(m.Get("rsc_hold")); ok {
 		k.handTo(p, func(i int) bool { return class&k.roster.ClassAt(p, i) != 0 })
@@ -101,7 +98,7 @@ func (k *Policy) handTo(p *roster.Peer, chosen func(i int) bool) {
 	}
 }
 
-// stays: group i cannot move since a dead node that is not reset had to do with it.
+// stays reports whether an unfenced dead node keeps group i from moving, and logs it.
 func (k *Policy) stays(i int) bool {
 	if !k.frozen(i) {
 		return false
@@ -136,7 +133,7 @@ func (k *Policy) CouldLeave(i int) bool {
 	return false
 }
 
-// offersItself reports that p is marked for group i and takes it all the same.
+// offersItself reports whether p would take group i although a service of the group has failed there.
 func (k *Policy) offersItself(p *roster.Peer, i int) bool {
 	return k.eligible(p, i, true) && k.services.Offers(p.Index, i)
 }

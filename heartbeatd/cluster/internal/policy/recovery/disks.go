@@ -13,12 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
-// This file moves groups away from a node whose disks have failed. It needs track_copies: without that, a node cannot
-// know what its peer has, and a classic configuration expects no such switchover.
-
-// This file connects an evicted standby again when the active node cannot serve. The drbdd of each node delays that
-// connection, so each node gives its own hint. The usual rules then decide about the failover.
-
 // ReleaseStale releases a group that this node has got before it knew of its stale copy, or while the peer was down.
 func (rr *Rules) ReleaseStale() {
 	for _, g := range rr.groups.Deferred() {
@@ -30,7 +24,9 @@ func (rr *Rules) ReleaseStale() {
 	}
 }
 
-// Evacuate needs no deadline, because each heartbeat of either node leads here.
+// Evacuate moves groups away from a node whose disks have failed. It needs track_copies: without that, a node cannot know what
+// its peer has, and a classic configuration expects no such switchover. It needs no deadline, because each heartbeat of either
+// node leads here.
 func (rr *Rules) Evacuate() {
 	rr.selfstop.ExpireGiveWay()
 	for g := range rr.groups.Here {
@@ -124,7 +120,8 @@ func evictedPeer(m mirror.MirrorView) bool {
 	return m.Primary && m.Evicted != "" && m.Disk == "UpToDate" && !m.Connected()
 }
 
-// recallStandby repeats the hint after each deadtime.
+// recallStandby reconnects an evicted standby when the active node cannot serve. The drbdd of each node delays that connection,
+// so each node gives its own hint, and repeats it after each deadtime. The usual rules then decide about the failover.
 func (rr *Rules) recallStandby(g int) {
 	p, last := rr.roster.Other(), &rr.groups.Here[g].Evacuation.RecalledAt
 	if rr.roster.Recent(*last) || rr.life.InMaintenance() || rr.cfg.FailedStay || !p.Available() || p.InMaintenance() {

@@ -7,8 +7,6 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file connects the node with package ipfail, which compares how many ping nodes the two nodes reach.
-
 // CarrierTimers moves a group whose monitored virtual IP has lost carrier.
 func (rr *Rules) CarrierTimers() {
 	g, to, due := rr.carriers.NextFailover()

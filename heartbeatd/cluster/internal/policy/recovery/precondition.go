@@ -8,10 +8,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
-// A start that has failed while a disk or a network was missing says nothing about the service. When that has arrived, the
-// node forgets the failure, and starts the group if it runs nowhere. Otherwise the order of a boot would decide whether the
-// service needs an operator.
-
+// PreconditionOf classifies a failed start of group g. A failure while a disk or network was missing says nothing about the service.
 func (rr *Rules) PreconditionOf(g int, faulty []int) groups.Precondition {
 	switch {
 	case rr.services.InPart(g) || !rr.lacksPrecondition(g):
@@ -29,6 +26,8 @@ func (rr *Rules) lacksPrecondition(g int) bool {
 	})
 }
 
+// PreconditionTimers clears a failed start once the missing disk or network has arrived, and starts the group if it runs
+// nowhere. Otherwise the order of a boot would decide whether the service needs an operator.
 func (rr *Rules) PreconditionTimers() {
 	for g := range rr.groups.Here {
 		h := &rr.groups.Here[g]

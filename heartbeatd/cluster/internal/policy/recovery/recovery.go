@@ -1,5 +1,5 @@
 // Package recovery decides what follows a fault of a service, disk or network on a live node: a repair in place, a
-// switchover, or a reset.
+// switchover, or self-fencing.
 //
 // A group leaves only for a node that has its data and can take it. Otherwise a partial fault would become an outage.
 package recovery
@@ -28,9 +28,6 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/monitor"
 )
-
-// This file is about groups that run in part: their address and disk are there, and a service behind those does not start
-// on any node.
 
 // Outlet is what this package can request of the node.
 type Outlet interface {
@@ -161,15 +158,15 @@ func (rr *Rules) SwitchTarget(g int, acceptable func(node int) bool) (node int, 
 	}))
 }
 
-// MayRunInPart is the groups that can be started whole nowhere: they were given up here before, or no other node is left to
-// try. What can be started of them stays here: an address and a disk are better than nothing.
+// MayRunInPart returns the groups that no node can start completely: this node has given them up before, or no other node is
+// left to try. The resources that do start stay here, because a virtual IP and a disk are better than nothing.
 func (rr *Rules) MayRunInPart(groups []int) (keep []int) {
 	for _, g := range groups {
 		others, failed := 0, 0
 		for _, p := range rr.roster.Others {
 			if p.Alive() && rr.roster.Allowed(p, g) {
 				others++
-				untold := len(rr.roster.Others) > 1 && !p.Claims.Known // if it can start the group, the monitor sends it there
+				untold := len(rr.roster.Others) > 1 && !p.Claims.Known // If p can start the group, the monitor moves it there.
 				if untold || rr.roster.StateOn(p, g) == model.GroupFailed {
 					failed++
 				}
