@@ -77,7 +77,7 @@ func (n *Node) alertSnapshot() *notify.Snapshot {
 		}
 		s.Nodes[p.Index] = notify.Node{
 			Heard: p.WasHeard(), Alive: p.Alive(), Active: p.Active(), DeclaredDead: p.DeclaredDead(), ShutDown: p.ShutDown(),
-			Reported: p.HasReported(), SendsAlerts: p.Report.SendsAlerts && !n.cfg.Mutated(mutation.TellTwice),
+			Reported: p.HasReported(), SendsAlerts: p.Report.SendsAlerts && !n.cfg.Mutated(mutation.DuplicateAlerts),
 			Generation: p.Generation(), LastStatus: p.LastStatus, Timeout: n.roster.LinkTimeout(p),
 			StatusSeq: p.StatusSeq, FormerSeq: p.FormerSeq, ReportSeq: p.Report.Seq,
 			Drift: append(drift, n.files.Differing(p.Index, filecompare.MaxNamed)...),

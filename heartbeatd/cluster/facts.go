@@ -85,7 +85,7 @@ func (f facts) Reported(node int) []model.Trouble {
 }
 
 func (f facts) Allowed(node, g int) bool { return f.n.roster.Allowed(f.n.roster.Nodes[node], g) }
-func (f facts) Marked(node, g int) bool  { return f.n.fitness.MarkedAt(f.n.roster.Nodes[node], g) }
+func (f facts) Marked(node, g int) bool  { return f.n.fitness.HasFailureMark(f.n.roster.Nodes[node], g) }
 
 func (f facts) InMaintenance(node int) bool {
 	if node == f.n.roster.Self.Index {

@@ -49,7 +49,7 @@ func (PowerOn) action() {}
 
 // requestStop begins a graceful stop, or postpones it until the fencing of a live peer has ended.
 func (n *Node) requestStop() {
-	p := n.failover.FencedTaker()
+	p := n.failover.SuccessorBeingFenced()
 	if p == nil || n.life.Stopping() {
 		n.shutdown.postponed = false
 		n.beginShutdown()

@@ -51,7 +51,7 @@ func (n *Node) viewPicture(v *View) {
 		if !p.Alive() {
 			continue
 		}
-		for _, t := range n.storage.CurrentReports(p) {
+		for _, t := range n.storage.CurrentTroubles(p) {
 			t.Node, t.Relayed = p.Name, p.Report.SendsAlerts && t.Kind != ""
 			v.Troubles = append(v.Troubles, Trouble(t))
 			v.Warnings = append(v.Warnings, p.Name+": "+t.Text)
@@ -71,7 +71,7 @@ func (n *Node) viewElsewhere(g *GroupView, i int) {
 		if !p.Alive() {
 			continue
 		}
-		s := n.roster.StateOn(p, i)
+		s := n.roster.ReportedState(p, i)
 		if p == claimed && s == model.GroupStopped && p.Report.Runs != "" {
 			g.Owner, g.State = "", s.String() // it holds the class, but not this group
 		}
@@ -135,7 +135,7 @@ func (n *Node) viewEvidence(v *View) {
 			g.Check = n.services.Results(owner.Index).At(i)
 		}
 		for _, p := range n.roster.Others {
-			if p != owner && p.Alive() && n.roster.StateOn(p, i) == model.GroupRunning {
+			if p != owner && p.Alive() && n.roster.ReportedState(p, i) == model.GroupRunning {
 				g.AlsoOn = append(g.AlsoOn, p.Name)
 			}
 		}

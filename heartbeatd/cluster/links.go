@@ -92,7 +92,7 @@ func (n *Node) refusedFrame(linkName string, pe *message.ParseError) {
 	if p := n.roster.ByName[src]; p == nil || p.Ping || p == n.roster.Self || n.silence.CountAsDamage(src, linkName, p.HeardAt) {
 		return
 	}
-	n.failover.OtherSecret()
+	n.failover.NoteWrongSecret()
 	if text := n.silence.Refused(n.clock.Now, src, linkName, n.links.Sender); n.cfg.LogBadPack {
 		n.log.Rarely("refused by signature", "refused "+src+silence.Sender(n.links.Sender), model.Error, "%s", text)
 	}

@@ -78,7 +78,7 @@ func (n *Node) maintain(ev Maintain) {
 			n.life.Maintenance = maintenance.Mode{Since: n.clock.Now, Reason: ev.Reason}
 		}
 	}
-	done.Now, done.Holds, done.Unaware = Maintenance(n.life.Maintenance), n.saved(), n.roster.WithoutMaintenance()
+	done.Now, done.Holds, done.Unaware = Maintenance(n.life.Maintenance), n.saved(), n.roster.LackMaintenanceSupport()
 	done.Unconfirmed = n.life.Maintenance.On() && !n.votes.StatusConfirmed(n.life.Maintenance.Since.Add(time.Nanosecond)) // MustStop needs a later status
 	n.do(done)
 	switch {
@@ -174,7 +174,7 @@ func (RememberLeft) action() {}
 
 // mayKeep: who lives knows that services may go on without their heartbeat.
 func (n *Node) mayKeep() bool {
-	names := n.roster.WithoutMaintenance()
+	names := n.roster.LackMaintenanceSupport()
 	for _, name := range names {
 		n.log.Warnf("%s does not support maintenance mode and would take over: stopping the services of this node", name)
 	}
@@ -221,7 +221,7 @@ func (n *Node) rememberLeft() {
 		}
 		l := LeftRunning{Node: p.Name, Resources: p.Report.LeftRunning, Maint: Maintenance(p.Report.Maintenance), Holds: p.Claims.Holds.String()}
 		for i, g := range n.cfg.Groups {
-			if s := n.roster.StateOn(p, i); s != model.GroupStopped && s != model.GroupFailed {
+			if s := n.roster.ReportedState(p, i); s != model.GroupStopped && s != model.GroupFailed {
 				l.Groups = append(l.Groups, g.Key)
 			}
 		}

@@ -131,7 +131,7 @@ func (n *Node) witnessSaid(ev WitnessSaid) {
 
 func (n *Node) mindKept(ev MindKept) {
 	stored := n.witness.Stored(ev.ID, ev.OK)
-	if stored && n.life.SaysGoodbye && n.life.Phase == lifecycle.Releasing {
+	if stored && n.life.LeavingQuorum && n.life.Phase == lifecycle.Releasing {
 		n.shutdown.at = n.clock.Now
 	}
 }

@@ -48,7 +48,7 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 		{carrier.Field, n.carriers.Letters()}, {vipmap.Field, n.virtualIPs.ToSend()}, {reports.FieldBackups, string(n.picture.backups)},
 		{filecompare.Field, n.files.Announcement()}, {reports.FieldParts, reports.WriteParts(troubles)}, {reports.FieldProofs, string(n.picture.proofs)},
 	}
-	values := []string{n.reports.HoldingsWord(), n.reports.ChecksWord()} // The rest of FieldSame changes only with the configuration.
+	values := []string{n.reports.HoldingsEntry(), n.reports.ChecksEntry()} // The rest of FieldSame changes only with the configuration.
 	for _, f := range fields {
 		values = append(values, f[1])
 	}
@@ -105,7 +105,7 @@ func (n *Node) ails() []model.Trouble {
 	return slices.Concat(
 		n.carriers.Troubles(), n.addresses.Troubles(n.carriers.GroupUnreachable),
 		model.Map(n.cloneTroubles(), importTrouble), n.clones.RestoredTroubles(),
-		n.strays.Troubles(), n.groups.InterruptedTroubles(), n.edits.AbsentTroubles(), n.failedOps.StopTroubles(),
+		n.strays.Troubles(), n.groups.InterruptedTroubles(), n.edits.Troubles(), n.failedOps.StopTroubles(),
 		n.services.Troubles(), model.Map(n.host.all(), importTrouble), slices.Concat(n.storage.Mirrors, n.storage.Unassigned).Troubles(n.cfg.Layout, facts{n}.MayRun),
 		n.strays.ObstacleTroubles(), n.failedOps.StartTroubles(), n.encryption.Troubles(),
 	)

@@ -107,10 +107,10 @@ func (n *Node) delaysGoodbye() bool {
 		n.shutdown.leaveBy = n.clock.Now.Add(n.cfg.Deadtime)
 	}
 	n.shutdown.at = n.clock.Now.Add(reloadPoll) // shutdownTimers asks again.
-	if !n.life.SaysGoodbye && n.votes.InContact(p) && !n.witness.Agreed() && !n.clock.Due(n.shutdown.leaveBy) {
+	if !n.life.LeavingQuorum && n.votes.InContact(p) && !n.witness.Agreed() && !n.clock.Due(n.shutdown.leaveBy) {
 		return true
 	}
-	n.life.SaysGoodbye = true
+	n.life.LeavingQuorum = true
 	verdict := n.witness.Leave(n.shutdown.leaveBy.Add(n.cfg.Deadtime))
 	n.shutdown.silent = verdict == arbiter.LeaveSilently
 	return verdict == arbiter.AwaitDisk
@@ -172,7 +172,7 @@ func (n *Node) beginReload() {
 
 func (n *Node) tryReload() {
 	// The next incarnation would know nothing of a queued job, a deferred start or a running fence agent.
-	unfinished := !n.groups.Jobs.Idle() || n.gate.OwesStart() || n.failover.FencedTaker() != nil
+	unfinished := !n.groups.Jobs.Idle() || n.gate.OwesStart() || n.failover.SuccessorBeingFenced() != nil
 	if unfinished || !n.life.Joined || !n.policy.Idle() {
 		n.shutdown.at = n.clock.Now.Add(reloadPoll)
 		return

@@ -43,7 +43,7 @@ func (w *simWorld) resets(n *simNode, target string) (hit *simNode, lies bool) {
 		boards[i].Lied = n.liars[i]
 	}
 	ladder := fence.Cluster{Self: n.name, Nodes: w.base.Nodes}.Ladder(target, boards)
-	if w.mutation == mutation.AnyBoard {
+	if w.mutation == mutation.AnyBMC {
 		ladder = []int{0}
 	}
 	if len(ladder) == 0 {

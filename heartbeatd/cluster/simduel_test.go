@@ -39,7 +39,7 @@ func (w *simWorld) drawDuel(rng *rand.Rand) {
 	w.lied, w.caught, w.liedAbout = map[[2]int]time.Duration{}, map[[2]int]bool{}, map[int]bool{}
 	delay, liars := rng.IntN(3) == 0, rng.IntN(6) == 0
 	switch w.mutation {
-	case mutation.ShootAtOnce, mutation.ShootWhoAnswers, mutation.JudgeOnce:
+	case mutation.FenceAtOnce, mutation.FenceConnectedPeer, mutation.JudgeOnce:
 		w.base.Fencing, delay = true, true
 	case mutation.BelieveDevices:
 		w.base.Fencing, liars = true, true

@@ -131,7 +131,7 @@ func TestMutationsPerGroup(t *testing.T) {
 		{"failover before the peer has stopped its groups", "H1", 34, mutation.TakeAtOnce, nil},
 		{"a node continues without the vote", "Q1", 19, mutation.IgnoreRefusal, nil},
 		{"a failed stop counts as a success", "H1", 410, mutation.StuckIsReleased, nil},
-		{"both nodes fence at once", "F1", 1, mutation.ShootAtOnce, nil},
+		{"both nodes fence at once", "F1", 1, mutation.FenceAtOnce, nil},
 		{"a group that fails everywhere keeps moving", "M1", 19, mutation.MoveForEver, nil},
 		{"groups start and stop in maintenance mode", "M4", 1, mutation.WorkInMaintenance, nil},
 		{"a group is released although no node can take it", "M5", 15, mutation.LeaveAnyway, nil},

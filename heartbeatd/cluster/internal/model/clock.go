@@ -20,7 +20,7 @@ func (e *Earliest) Add(t time.Time) {
 }
 
 // Due reports whether the deadline t has been reached. The zero deadline is never reached.
-func (c *Clock) Due(t time.Time) bool { return !t.IsZero() && !c.Now.Before(t) }
+func (c *Clock) Due(t time.Time) bool { return Due(c.Now, t) }
 
 // Format formats a time of the past by the clock as it is set now.
 func (c *Clock) Format(at time.Time) string {

@@ -133,5 +133,5 @@ var IdleLetters = GroupLetters[GroupStopped:GroupStopped+1] + GroupLetters[Group
 
 // AnyRuns reports whether a value of reports.FieldRuns has a group that is neither stopped nor failed.
 func AnyRuns(runs string) bool {
-	return strings.Trim(runs, string([]byte{GroupLetters[GroupStopped], GroupLetters[GroupFailed]})) != ""
+	return strings.Trim(runs, IdleLetters) != ""
 }

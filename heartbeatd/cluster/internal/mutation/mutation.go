@@ -9,14 +9,14 @@ const (
 	TakeoverWithoutDeadtime
 	IgnoreIsStable
 	SkipFencing
-	BelieveUnsigned   // accept frames with a wrong signature
-	BelieveOldRuns    // accept a lower generation
-	BelieveRecordings // trust nodes that have not answered this incarnation's challenge
-	BelieveOldNumbers // accept duplicate or outdated sequence numbers
+	BelieveUnsigned      // accept frames with a wrong signature
+	AcceptOldGenerations // accept a lower generation
+	BelieveRecordings    // trust nodes that have not answered this incarnation's challenge
+	BelieveOldNumbers    // accept duplicate or outdated sequence numbers
 	IgnoreOwnPauses
 	IgnoreInitdead     // the simulation sets initdead to deadtime
 	BelieveAnyFence    // accept the result of another fence operation
-	AnyBoard           // the simulation tries the BMCs in order, whichever node they belong to
+	AnyBMC             // the simulation tries the BMCs in order, whichever node they belong to
 	StuckIsReleased    // treat a group whose stop failed as released
 	RestoreWhatLeft    // restore the virtual IPs of released groups
 	BelieveClasses     // assume that a node runs all groups of a class that it holds
@@ -33,11 +33,11 @@ const (
 	Anywhere           // place groups on nodes that must not run them
 	WorkInMaintenance  // start and stop groups in maintenance mode
 	WatchInMaintenance // monitor services in maintenance mode
-	TellTwice          // send an alert from every node that notices the event
+	DuplicateAlerts    // send an alert from every node that notices the event
 	LeaveToFirst       // send no alert if the first node fails to send it
-	ShootAtOnce        // fence without the delay that lets the active node win
+	FenceAtOnce        // fence without the delay that lets the active node win
 	JudgeOnce          // ignore that the active side may change after a partition
-	ShootWhoAnswers    // fence a node whose DRBD is still connected
+	FenceConnectedPeer // fence a node whose DRBD is still connected
 	BelieveDevices     // trust the fence device although the fenced node keeps running
 	HearingIsEnough    // count a peer as alive although it does not receive this node's heartbeats
 	TakeAtOnce         // take over before the stop time of the lost node is over
@@ -53,7 +53,7 @@ const (
 	StartUnheard       // start groups that would have to be stopped at once
 	StartWhatWaited    // after waiting for quorum, start a group that the peer runs by now
 	WatchdogAsUsual    // do not shorten the watchdog timeout to the remaining stop time
-	ShootWhoReturns    // fence a new incarnation for the death of the old one
+	FenceReturningPeer // fence a new incarnation for the death of the old one
 	JoinUnheard        // rejoin after continuing alone, before the peer has confirmed a heartbeat
 	ForgetPromises     // do not persist the stop times that the peers have announced
 	ForgetStuck        // forget a failed stop at a reload

@@ -35,12 +35,12 @@ func (Defaults) Owner(int) (model.Ownership, string)                            
 func (Defaults) TookOver(int) bool                                                { return false }
 func (Defaults) Holds(int) bool                                                   { return true }
 func (Defaults) StartEnded([]int)                                                 {}
-func (Defaults) CouldLeave(int) bool                                              { return false }
+func (Defaults) CanLeave(int) bool                                                { return false }
 func (Defaults) Leave(int)                                                        {}
 func (Defaults) Together(g int) []int                                             { return []int{g} }
 func (Defaults) CanRelease(model.Class) (holds, now bool)                         { return false, false }
 func (Defaults) FailsBack(int) bool                                               { return false }
-func (Defaults) Offered(int) bool                                                 { return false }
+func (Defaults) IsLastCandidate(int) bool                                         { return false }
 func (Defaults) Moving() bool                                                     { return false }
 func (Defaults) BeginMaintenance()                                                {}
 func (Defaults) EndMaintenance()                                                  {}
@@ -65,6 +65,6 @@ func (Defaults) CheckMove(int, bool, *roster.Peer) error                        
 func (Defaults) Move(int, bool)                                                   {}
 func (Defaults) SwitchTarget(int, func(*roster.Peer) bool) *roster.Peer           { return nil }
 func (Defaults) SwitchOver(int, *roster.Peer)                                     {}
-func (Defaults) StayAway(int)                                                     {}
+func (Defaults) SuppressFailback(int)                                             {}
 func (Defaults) MayGiveUp(int) bool                                               { return false }
 func (Defaults) GiveUp(int)                                                       {}

@@ -95,15 +95,15 @@ type switchovers interface {
 	CanRelease(class model.Class) (holds, now bool) // This node holds groups of the class, and can release them now.
 	CheckMove(g int, here bool, owner *roster.Peer) error
 	Move(g int, here bool) // The operator moves one group. This needs PerGroup.
-	CouldLeave(g int) bool // Another node can take the group, whose service has failed.
+	CanLeave(g int) bool   // Another node can take the group, whose service has failed.
 	Leave(g int)
 	SwitchTarget(g int, acceptable func(*roster.Peer) bool) *roster.Peer // It is nil if no such node can take the group now.
 	SwitchOver(g int, to *roster.Peer)
-	StayAway(g int)       // The group does not fail back after the next switchover.
-	MayGiveUp(g int) bool // This node can give up the group without a failure.
+	SuppressFailback(g int) // The group does not fail back after the next switchover.
+	MayGiveUp(g int) bool   // This node can give up the group without a failure.
 	GiveUp(g int)
-	FailsBack(g int) bool // The group fails back by itself.
-	Offered(g int) bool   // No other node will be asked if the group does not start here.
+	FailsBack(g int) bool       // The group fails back by itself.
+	IsLastCandidate(g int) bool // No other node will be asked if the group does not start here.
 }
 
 // Summary is the part of the status that the policy knows.

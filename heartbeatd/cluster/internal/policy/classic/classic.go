@@ -157,7 +157,7 @@ func (c *Policy) becomeShutdown() {
 // releaseUnheld stops groups that are no longer in a held class: haresources has changed.
 func (c *Policy) releaseUnheld() {
 	var alien []int
-	for _, g := range c.groups.MayBeRunning() {
+	for _, g := range c.groups.KeptOverRestart() {
 		if c.held&c.classOf(g) == 0 {
 			alien = append(alien, g)
 		}
@@ -222,7 +222,7 @@ func (c *Policy) otherHas(cl model.Class) bool {
 		return c.other != nil
 	}
 	return c.roster.MayHaveReturned(c.other) || c.other.Unmanaged() && slices.ContainsFunc(c.groupsOf(cl), func(g int) bool {
-		s := c.roster.StateOn(c.other, g)
+		s := c.roster.ReportedState(c.other, g)
 		return s != model.GroupStopped && s != model.GroupFailed
 	})
 }
@@ -264,8 +264,8 @@ func (c *Policy) acquired(failed []int) {
 	}
 }
 
-// giveUp offers the classes with failed groups to the peer, once for each incarnation of the peer.
-func (c *Policy) giveUp() {
+// offerFailed offers the classes with failed groups to the peer, once for each incarnation of the peer.
+func (c *Policy) offerFailed() {
 	c.giveUpAt = time.Time{}
 	if c.other == nil || c.state == policy.Shutdown {
 		return
@@ -315,7 +315,7 @@ func (c *Policy) Idle() bool {
 func (c *Policy) Saved() policy.Saved {
 	// Leftovers that are still unresolved remain leftovers for the next incarnation.
 	s := policy.Saved{Held: c.held, Took: c.took, Found: c.adopted != model.HoldNone}
-	s.Groups = c.cfg.KeysOf(c.groups.MayBeRunning())
+	s.Groups = c.cfg.KeysOf(c.groups.KeptOverRestart())
 	return s
 }
 
@@ -348,7 +348,7 @@ func (c *Policy) Timers() {
 		c.considerFailback()
 	}
 	if c.clock.Due(c.giveUpAt) {
-		c.giveUp()
+		c.offerFailed()
 	}
 	if c.clock.Due(c.askAt) {
 		c.askAt = time.Time{}

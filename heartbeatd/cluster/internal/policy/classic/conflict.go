@@ -64,7 +64,7 @@ func (c *Policy) outranksLeftovers() bool {
 		return false
 	}
 	return !slices.ContainsFunc(c.groupsOf(model.HoldForeign), func(g int) bool {
-		return c.groups.Here[g].State != model.GroupRunning || c.roster.StateOn(p, g) == model.GroupStuck
+		return c.groups.Here[g].State != model.GroupRunning || c.roster.ReportedState(p, g) == model.GroupStuck
 	})
 }
 
@@ -111,7 +111,7 @@ func (c *Policy) contest(p *roster.Peer, both model.Class) {
 		c.withdrawClaim(lost)
 		return
 	}
-	switch lost &^= c.fixed(); {
+	switch lost &^= c.unreleasable(); {
 	case lost == model.HoldNone:
 		if !p.InMaintenance() && c.outranksLeftovers() {
 			c.report("") // The peer gives way when it has this report.
@@ -171,8 +171,8 @@ func (c *Policy) stuck() model.Class {
 	return c.classOf(c.groups.InState(model.GroupStuck)...)
 }
 
-// fixed returns the classes that cannot be given up, because all their remaining groups have failed to stop.
-func (c *Policy) fixed() model.Class {
+// unreleasable returns the classes that cannot be given up, because all their remaining groups have failed to stop.
+func (c *Policy) unreleasable() model.Class {
 	return c.stuck() &^ c.classOf(c.groups.InState(model.GroupStarting, model.GroupRunning, model.GroupStopping, model.GroupFailed)...)
 }
 
@@ -189,7 +189,7 @@ func (c *Policy) unowned() model.Class {
 	if c.other == nil || !c.quiet() {
 		return model.HoldNone
 	}
-	return model.HoldAll &^ c.held &^ c.other.Claims.Holds.Swap() &^ c.doubtful()
+	return model.HoldAll &^ c.held &^ c.other.Claims.Holds.Swap() &^ c.uncleanClasses()
 }
 
 // completeAdopted starts what is missing of a class that was found running at the start, or
@@ -203,7 +203,7 @@ func (c *Policy) completeAdopted() {
 	if !alone && !c.quiet() {
 		return
 	}
-	if c.otherHas(again) || c.doubtful()&again != 0 { // The classes must go on counting as leftovers.
+	if c.otherHas(again) || c.uncleanClasses()&again != 0 { // The classes must go on counting as leftovers.
 		return
 	}
 	c.took |= c.stuck() & c.held & model.HoldForeign // The peer gets the class back when possible.

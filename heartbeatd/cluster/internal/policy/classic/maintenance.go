@@ -27,7 +27,7 @@ func (c *Policy) settleAsIs() {
 }
 
 func (c *Policy) HoldRunning() {
-	c.held = c.classOf(c.groups.MayBeRunning()...)
+	c.held = c.classOf(c.groups.KeptOverRestart()...)
 	c.took, c.adopted = c.held, c.held
 }
 

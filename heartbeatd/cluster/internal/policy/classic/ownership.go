@@ -15,7 +15,7 @@ func (c *Policy) unaccounted() model.Class {
 	if p := c.other; !p.Alive() || !p.HasReported() || p.Leaving() {
 		return model.HoldAll
 	}
-	return c.doubtful()
+	return c.uncleanClasses()
 }
 
 func (c *Policy) MayRun(p *roster.Peer, g int) bool {
@@ -93,7 +93,7 @@ func (c *Policy) Describe() policy.Summary {
 	if p == nil {
 		return s
 	}
-	s.InDoubt, s.Contested = c.doubtful() != model.HoldNone, c.contested
+	s.InDoubt, s.Contested = c.uncleanClasses() != model.HoldNone, c.contested
 	if p.Claims.Known || p.Status == model.StatusDead {
 		s.Holds[p.Name] = p.Claims.Holds
 	}

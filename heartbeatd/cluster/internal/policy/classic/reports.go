@@ -95,7 +95,7 @@ func (c *Policy) Resource(p *roster.Peer, m *message.Message) {
 		}
 	}
 	c.checkUncleanRestart(false)
-	if c.state == policy.Received && (p.Claims.Stable || c.bothStarting(p)) && c.doubtful()&model.HoldLocal == 0 {
+	if c.state == policy.Received && (p.Claims.Stable || c.bothStarting(p)) && c.uncleanClasses()&model.HoldLocal == 0 {
 		c.startDone("T_RESOURCES(them)")
 	}
 	if p.Claims.Stable && !was {

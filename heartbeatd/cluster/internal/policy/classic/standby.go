@@ -97,7 +97,7 @@ func (c *Policy) AskResources(p *roster.Peer, m *message.Message) {
 		if !own && !c.roster.AcceptReport(p, m) {
 			return // This is a retransmission, and the peer has sent a newer report.
 		}
-		c.askMe(p, own, class, seq)
+		c.handleStandbyRequest(p, own, class, seq)
 	case info == "other" && own:
 	case info == "other" && s.requested() && class == s.class:
 		c.roster.AcceptReport(p, m)
@@ -167,7 +167,7 @@ func (c *Policy) ignored(info string, p *roster.Peer) {
 	c.log.Logf(l, "Ignored standby message '%.20s' from %s in state %d", info, p.Name, c.standby.state)
 }
 
-func (c *Policy) askMe(p *roster.Peer, own bool, class model.Class, seq uint64) {
+func (c *Policy) handleStandbyRequest(p *roster.Peer, own bool, class model.Class, seq uint64) {
 	if s := &c.standby; !own && s.requested() {
 		s.crossed = true
 	}

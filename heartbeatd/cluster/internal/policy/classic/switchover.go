@@ -70,8 +70,8 @@ func (c *Policy) FailsBack(i int) bool {
 
 func (c *Policy) Together(g int) []int { return c.groupsOf(c.classOf(g)) }
 
-// CouldLeave reports whether the peer can take the whole class of group g.
-func (c *Policy) CouldLeave(g int) bool {
+// CanLeave reports whether the peer can take the whole class of group g.
+func (c *Policy) CanLeave(g int) bool {
 	p, cl := c.other, c.classOf(g)
 	if !c.movable(cl) || p.InMaintenance() {
 		return false
@@ -80,7 +80,7 @@ func (c *Policy) CouldLeave(g int) bool {
 		return false // Heartbeat 3.0.6 does not report failed services, so each incarnation gets one offer.
 	}
 	for _, o := range c.Together(g) {
-		if c.fitness.Of(p, o).Grade == fitness.Unfit || c.fitness.MarkedAt(p, o) && !c.services.Offers(p.Index, o) || c.roster.StateOn(p, o) == model.GroupFailed {
+		if c.fitness.Of(p, o).Grade == fitness.Unfit || c.fitness.HasFailureMark(p, o) && !c.services.Offers(p.Index, o) || c.roster.ReportedState(p, o) == model.GroupFailed {
 			return false
 		}
 	}
@@ -96,7 +96,9 @@ func (c *Policy) Leave(g int) {
 	c.out.Send(message.New("t", "ask_resources", "rsc_hold", c.classOf(g).String(), "info", "me"))
 }
 
-func (c *Policy) Offered(g int) bool { return c.other != nil && c.offers[g] == c.other.Generation() }
+func (c *Policy) IsLastCandidate(g int) bool {
+	return c.other != nil && c.offers[g] == c.other.Generation()
+}
 
 // movable reports whether this node alone holds the class, and could release it now.
 func (c *Policy) movable(class model.Class) bool {
@@ -118,9 +120,9 @@ func (c *Policy) StartAgain(g int) bool {
 	case w == model.Ours:
 		delete(c.offers, g)
 		c.groups.RepeatFailed(g)
-	case !c.quiet() || c.roster.StateOn(c.other, g) == model.GroupStarting:
+	case !c.quiet() || c.roster.ReportedState(c.other, g) == model.GroupStarting:
 		return false
-	case c.roster.StateOn(c.other, g) == model.GroupFailed && c.storage.MirrorsWith(g).Promotable() && !c.carriers.Lacks(c.roster.Self.Index, c.groupsOf(class)...):
+	case c.roster.ReportedState(c.other, g) == model.GroupFailed && c.storage.MirrorsWith(g).Promotable() && !c.carriers.Lacks(c.roster.Self.Index, c.groupsOf(class)...):
 		delete(c.offers, g)
 		c.out.Send(message.New("t", "hb_takeover", "rsc_hold", class.String()))
 	}

@@ -13,9 +13,9 @@ import (
 // After a killed daemon its services still run, yet Heartbeat 3.0.6 reports that it holds nothing. Both cases look the same from
 // here. If both incarnations are heartbeatd, the report is reliable, because the new one checks its resources.
 
-// doubtful is the classes, seen from here, that may run on the other node although it
+// uncleanClasses is the classes, seen from here, that may run on the other node although it
 // reports none of them. Without fencing nothing can be done about that.
-func (c *Policy) doubtful() model.Class {
+func (c *Policy) uncleanClasses() model.Class {
 	if c.other == nil || !c.cfg.Fencing {
 		return model.HoldNone
 	}
@@ -37,7 +37,7 @@ func (c *Policy) checkUncleanRestart(late bool) {
 		p.Unclean.Classes &^= r.Holds
 	}
 	if p.Unclean.Classes == model.HoldNone {
-		c.trusted()
+		c.clearUnclean()
 		return
 	}
 	if !r.Known || !r.Stable {
@@ -59,8 +59,8 @@ func (c *Policy) checkUncleanRestart(late bool) {
 	c.failover.Fence(p)
 }
 
-// trusted records that the peer runs only what it reports.
-func (c *Policy) trusted() {
+// clearUnclean records that the peer runs only what it reports.
+func (c *Policy) clearUnclean() {
 	c.other.Unclean = roster.UncleanRestart{}
 	c.other.Apply(member.FenceEnded)
 	if c.state == policy.Received && c.other.Claims.Stable {
@@ -73,7 +73,7 @@ func (c *Policy) WasFenced(p *roster.Peer, gen uint64) {
 	switch {
 	case p.Unclean.Classes == model.HoldNone:
 	case gen >= p.Unclean.Gen:
-		c.trusted()
+		c.clearUnclean()
 	default:
 		c.checkUncleanRestart(false)
 	}

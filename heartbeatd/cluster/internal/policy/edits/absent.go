@@ -52,7 +52,7 @@ func (ap *Applier) completable(g int) (resources []int) {
 // completionLimit is how long the start of absent resources counts as a normal transition.
 const completionLimit = 30 * time.Second
 
-func (ap *Applier) AbsentTroubles() (list []model.Trouble) {
+func (ap *Applier) Troubles() (list []model.Trouble) {
 	for g := range ap.groups.Here {
 		h, group := &ap.groups.Here[g], &ap.cfg.Groups[g]
 		if h.State == model.GroupStopped && h.Reason == groups.StoppedOnRequest && ap.policy.Holds(g) && !ap.life.InMaintenance() {

@@ -142,8 +142,8 @@ func (fj *Judge) judgeMirror(p *roster.Peer, g int, m mirror.MirrorView) (Grade,
 	return Fit, ""
 }
 
-// MarkedAt reports whether p has given up group g because a service in it failed there.
-func (fj *Judge) MarkedAt(p *roster.Peer, g int) bool {
+// HasFailureMark reports whether p has given up group g because a service in it failed there.
+func (fj *Judge) HasFailureMark(p *roster.Peer, g int) bool {
 	return fj.services.Marked(p.Index, g) && (p == fj.roster.Self || !fj.cfg.Mutated(mutation.MoveForEver))
 }
 

@@ -253,7 +253,7 @@ func (l *Policy) Stop() {
 }
 
 func (l *Policy) Saved() policy.Saved {
-	return policy.Saved{Groups: l.cfg.KeysOf(l.groups.MayBeRunning())}
+	return policy.Saved{Groups: l.cfg.KeysOf(l.groups.KeptOverRestart())}
 }
 
 func (l *Policy) Timers() {

@@ -64,8 +64,8 @@ func (l *Policy) groupsLostTo(p *roster.Peer) []int {
 
 func (l *Policy) FenceRank(p *roster.Peer) arbiter.Rank { return l.failover.RankOfSides(p) }
 
-// Offered is always true: in legacy mode, no node takes back a group that its preferred node could not start.
-func (l *Policy) Offered(int) bool { return true }
+// IsLastCandidate is always true: in legacy mode, no node takes back a group that its preferred node could not start.
+func (l *Policy) IsLastCandidate(int) bool { return true }
 
 func (l *Policy) StartAgain(g int) bool {
 	l.groups.RepeatFailed(g)

@@ -43,7 +43,7 @@ func (k *Policy) Timers() {
 		}
 	}
 	var want []int
-	asked := k.asked()
+	asked := k.grantors()
 	for i := range k.placed {
 		g := &k.placed[i]
 		switch {
@@ -89,7 +89,7 @@ func (k *Policy) retryFences() {
 		return
 	}
 	for _, p := range k.roster.Others {
-		if !p.State().Unfenced() || k.votes.Returning(p) && !k.cfg.Mutated(mutation.ShootWhoReturns) {
+		if !p.State().Unfenced() || k.votes.Returning(p) && !k.cfg.Mutated(mutation.FenceReturningPeer) {
 			continue
 		}
 		if p.FencedByOther() {
@@ -141,7 +141,7 @@ func (k *Policy) dropClaim(g *group) {
 // claim requests the groups from every live heartbeatd peer.
 func (k *Policy) claim(want []int) {
 	k.claimID++
-	asked := k.asked()
+	asked := k.grantors()
 	for _, i := range want {
 		g := &k.placed[i]
 		g.claim, g.claimAt, g.waiting = k.claimID, k.clock.Now, map[*roster.Peer]bool{}
@@ -181,13 +181,13 @@ func (k *Policy) stopAwaiting(p *roster.Peer) {
 // won starts the groups that everybody granted.
 func (k *Policy) won() {
 	var got []int
-	asked := k.asked()
+	asked := k.grantors()
 	for i := range k.placed {
 		g := &k.placed[i]
 		if g.claim != 0 && len(g.waiting) == 0 {
 			g.claim, g.waiting = 0, nil
 			if k.state == policy.Stable && k.unowned(i, nil, asked) {
-				k.had(k.roster.Self, i)
+				k.noteOwner(k.roster.Self, i)
 				g.held, g.took, g.lost, g.away, g.offered = true, g.lost, false, false, nil
 				g.pinned = k.pair() != nil && k.gaveUp(k.pair(), i)
 				got = append(got, i)
@@ -265,7 +265,7 @@ func (k *Policy) Message(p *roster.Peer, t string, m *message.Message) bool {
 		return true
 	case typeMove:
 		if wanted := k.parse(m.Get("hbd_groups")); p.Proved() {
-			k.handTo(p, func(i int) bool { return wanted[i] })
+			k.releaseFor(p, func(i int) bool { return wanted[i] })
 		}
 		return true
 	case "ip-request", "ip-request-resp":

@@ -77,8 +77,8 @@ func (k *Policy) FencedBy(from *roster.Peer, m *message.Message) {
 	p.Claims.Groups.FencedAt = k.clock.Now
 }
 
-// had notes that p has group i.
-func (k *Policy) had(p *roster.Peer, i int) {
+// noteOwner notes that p has group i.
+func (k *Policy) noteOwner(p *roster.Peer, i int) {
 	g := &k.placed[i]
 	g.last, g.lastGen, g.lastEnd = p, p.Generation(), time.Time{}
 }
@@ -101,8 +101,8 @@ func (k *Policy) involved(p *roster.Peer, i int) bool {
 	return false
 }
 
-// frozen reports whether no node may start group i until a dead node has been fenced.
-func (k *Policy) frozen(i int) bool {
+// awaitsFencing reports whether no node may start group i until a dead node has been fenced.
+func (k *Policy) awaitsFencing(i int) bool {
 	for _, p := range k.roster.Others {
 		if p.Unfenced() && k.involved(p, i) {
 			return true
@@ -136,11 +136,11 @@ func (k *Policy) blockedBy(p *roster.Peer, i int, asked []*roster.Peer) bool {
 	case !last.RunsNothing():
 		return true // The last owner knows more, and is not asked.
 	}
-	return k.alone(asked) || !p.HasReported()
+	return k.lacksMajority(asked) || !p.HasReported()
 }
 
-// asked returns the nodes that would have to grant a claim of this node now, beginning with this node.
-func (k *Policy) asked() []*roster.Peer {
+// grantors returns the nodes that would have to grant a claim of this node now, beginning with this node.
+func (k *Policy) grantors() []*roster.Peer {
 	a := []*roster.Peer{k.roster.Self}
 	for _, p := range k.roster.Others {
 		if p.Stays() && p.Heartbeatd {

@@ -10,7 +10,7 @@ func (k *Policy) Holds(g int) bool   { return k.placed[g].held }
 func (k *Policy) Permits(i int) bool { return k.roster.Allowed(k.roster.Self, i) }
 
 func (k *Policy) MayRun(p *roster.Peer, i int) bool {
-	asked := k.asked()
+	asked := k.grantors()
 	switch {
 	case k.has(p, i), k.keptBy(p, i, asked):
 		return true

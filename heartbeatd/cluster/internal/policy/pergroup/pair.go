@@ -11,7 +11,7 @@ func (k *Policy) Adopt(list []policy.HeldGroup) {
 	for _, h := range list {
 		g := &k.placed[h.Group]
 		g.held, g.took, g.pinned = true, h.Took, h.Pinned
-		k.had(k.roster.Self, h.Group)
+		k.noteOwner(k.roster.Self, h.Group)
 	}
 }
 

@@ -146,7 +146,7 @@ func (k *Policy) Restore(saved policy.Saved) {
 	for i, g := range k.cfg.Groups {
 		if saved.Runs(i, g.Key) || saved.Lines != nil && saved.Lines[i].Stopped {
 			k.placed[i].held, k.placed[i].took = true, saved.Found
-			k.had(k.roster.Self, i)
+			k.noteOwner(k.roster.Self, i)
 		}
 		k.placed[i].away = slices.Contains(saved.Away, g.Key)
 		k.placed[i].pinned = slices.Contains(saved.Pinned, g.Key)

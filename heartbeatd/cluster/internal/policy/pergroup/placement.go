@@ -17,7 +17,7 @@ func (k *Policy) eligible(p *roster.Peer, i int, awayToo bool) bool {
 	if k.failover.BeingFenced(p) || !k.ready(p) || !k.canRun(p, i) {
 		return false
 	}
-	return awayToo || (!k.gaveUp(p, i) && !k.fitness.MarkedAt(p, i))
+	return awayToo || (!k.gaveUp(p, i) && !k.fitness.HasFailureMark(p, i))
 }
 
 // ready reports whether p, which may be this node, can claim groups now.
@@ -122,11 +122,11 @@ func (k *Policy) unowned(i int, claimant *roster.Peer, asked []*roster.Peer) boo
 // keptBy reports whether p may have kept group i when its daemon was stopped in maintenance mode. The daemon may have
 // ended before it sent a report to this incarnation.
 func (k *Policy) keptBy(p *roster.Peer, i int, asked []*roster.Peer) bool {
-	return p.Unmanaged() && (k.roster.MayRunOn(p, i) || (k.roster.MayHaveReturned(p) && k.alone(asked)))
+	return p.Unmanaged() && (k.roster.MayRunOn(p, i) || (k.roster.MayHaveReturned(p) && k.lacksMajority(asked)))
 }
 
-// alone reports whether the asked nodes are not a majority, so that they may all have been down.
-func (k *Policy) alone(asked []*roster.Peer) bool { return 2*len(asked) <= len(k.roster.Nodes) }
+// lacksMajority reports whether the asked nodes are not a majority, so that they may all have been down.
+func (k *Policy) lacksMajority(asked []*roster.Peer) bool { return 2*len(asked) <= len(k.roster.Nodes) }
 
 // reserved returns the live node for which group i was released, or nil.
 func (k *Policy) reserved(i int) *roster.Peer {
@@ -143,8 +143,8 @@ func (k *Policy) reserved(i int) *roster.Peer {
 	return nil
 }
 
-// agreed reports whether all live nodes have the same haext.cf.
-func (k *Policy) agreed() bool {
+// sameSettings reports whether all live nodes have the same haext.cf.
+func (k *Policy) sameSettings() bool {
 	return !slices.ContainsFunc(k.roster.Others, func(p *roster.Peer) bool {
 		return p.Alive() && (p.Report.Differs(settings.SameSettings) || p.Report.NoSettings)
 	})
@@ -160,7 +160,7 @@ func (k *Policy) rank(p *roster.Peer, i int) int {
 		return p.Index
 	}
 	place := (p.Index - home.Index + len(k.roster.Nodes)) % len(k.roster.Nodes)
-	if place == 0 || len(g.Prefer) == 0 || !k.agreed() {
+	if place == 0 || len(g.Prefer) == 0 || !k.sameSettings() {
 		return place
 	}
 	if at := slices.Index(g.Prefer, p.Name); at >= 0 {

@@ -137,7 +137,7 @@ func (k *Policy) Resource(p *roster.Peer, m *message.Message) {
 			g.grantee = nil
 		}
 		if k.has(p, i) {
-			k.had(p, i)
+			k.noteOwner(p, i)
 			g.lost = false
 			g.away = g.away && (g.held || k.pair() == nil) // The peer has pinned it, and this node is its only failover target.
 			if g.offered == p {

@@ -61,12 +61,12 @@ func (k *Policy) AskResources(p *roster.Peer, m *message.Message) {
 // TakeoverRequest handles hb_takeover on p. The owners release the groups for p, and p clears what kept it from running them.
 func (k *Policy) TakeoverRequest(p *roster.Peer, m *message.Message) {
 	if class, ok := model.ParseClass(m.Get("rsc_hold")); ok {
-		k.handTo(p, func(i int) bool { return class&k.roster.ClassAt(p, i) != 0 })
+		k.releaseFor(p, func(i int) bool { return class&k.roster.ClassAt(p, i) != 0 })
 	}
 }
 
-// handTo releases the chosen groups for p, which has asked for them.
-func (k *Policy) handTo(p *roster.Peer, chosen func(i int) bool) {
+// releaseFor releases the chosen groups for p, which has asked for them.
+func (k *Policy) releaseFor(p *roster.Peer, chosen func(i int) bool) {
 	if !k.acceptsSwitchover() || p.InMaintenance() || k.failover.RefusesTarget(p) {
 		return
 	}
@@ -100,7 +100,7 @@ func (k *Policy) handTo(p *roster.Peer, chosen func(i int) bool) {
 
 // stays reports whether an unfenced dead node keeps group i from moving, and logs it.
 func (k *Policy) stays(i int) bool {
-	if !k.frozen(i) {
+	if !k.awaitsFencing(i) {
 		return false
 	}
 	k.log.Warnf("group %s stays on this node: a dead node that may claim it has not been fenced yet, so no other node could start it", k.cfg.Groups[i].Label())
@@ -113,15 +113,15 @@ func (k *Policy) FailsBack(i int) bool {
 
 // failsBack reports whether group i returns to its preferred node once that node is eligible.
 func (k *Policy) failsBack(i int) bool {
-	return k.cfg.AutoFailback != model.FailbackOff && !k.placed[i].pinned && !k.frozen(i) && k.peerWithout(i) == nil
+	return k.cfg.AutoFailback != model.FailbackOff && !k.placed[i].pinned && !k.awaitsFencing(i) && k.peerWithout(i) == nil
 }
 
 // movable reports whether this node holds group i, and could release it now.
 func (k *Policy) movable(i int) bool {
-	return k.state == policy.Stable && k.placed[i].heldAtRest() && !k.frozen(i) && k.peerWithout(i) == nil
+	return k.state == policy.Stable && k.placed[i].heldAtRest() && !k.awaitsFencing(i) && k.peerWithout(i) == nil
 }
 
-func (k *Policy) CouldLeave(i int) bool {
+func (k *Policy) CanLeave(i int) bool {
 	if !k.movable(i) {
 		return false
 	}
@@ -154,7 +154,7 @@ func (k *Policy) CanRelease(class model.Class) (holds, now bool) {
 
 func (k *Policy) CheckMove(i int, here bool, owner *roster.Peer) error {
 	switch g := k.cfg.Groups[i]; {
-	case k.frozen(i):
+	case k.awaitsFencing(i):
 		return fmt.Errorf("group %s cannot move: a dead node that may claim it has not been fenced yet", g.Label())
 	case here:
 		return k.checkTakeover(i, owner)
@@ -263,4 +263,4 @@ func (k *Policy) Move(g int, here bool) {
 	}
 }
 
-func (k *Policy) StayAway(g int) { k.placed[g].away = true }
+func (k *Policy) SuppressFailback(g int) { k.placed[g].away = true }

@@ -61,7 +61,7 @@ func (rr *Rules) evacuateGroup(g int, why string) {
 	for _, o := range rr.policy.Together(g) {
 		rr.groups.Here[o].Evacuation.Retry.Failed(rr.clock.Now)
 	}
-	rr.policy.StayAway(g) // Otherwise auto_failback would follow each readmission of an unreliable disk.
+	rr.policy.SuppressFailback(g) // Otherwise auto_failback would follow each readmission of an unreliable disk.
 	rr.policy.SwitchOver(g, rr.roster.Other())
 }
 
@@ -112,7 +112,7 @@ func (rr *Rules) storageEvidence(g int) (e arbiter.Storage, resource string) {
 	e.Failing, e.Unwritable, e.PeerReplaces = rr.services.Failing(g), rr.storage.Copies.Unwritten(), rr.PeerCanReplace()
 	_, movable := rr.SwitchTarget(g, func(int) bool { return p.Available() && rr.roster.Allowed(p, g) })
 	e.PeerTakes = movable && rr.Watched(g) && rr.PeerHasData(g) && rr.storage.PeerReachesClients()
-	e.PeerFit = e.PeerTakes && !e.Suspended && rr.groups.JobsAllow(g) && rr.policy.CouldLeave(g) && rr.fitness.Of(p, rr.policy.Together(g)...).Grade == fitness.Fit
+	e.PeerFit = e.PeerTakes && !e.Suspended && rr.groups.JobsAllow(g) && rr.policy.CanLeave(g) && rr.fitness.Of(p, rr.policy.Together(g)...).Grade == fitness.Fit
 	return e, resource
 }
 

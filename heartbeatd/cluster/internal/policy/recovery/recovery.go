@@ -107,7 +107,7 @@ func (rr *Rules) FailoverObstacle(g int) string {
 		return "the peer's DRBD disk may not be up to date"
 	case rr.cfg.Mutated(mutation.LeaveAnyway):
 		return ""
-	case rr.policy.CouldLeave(g):
+	case rr.policy.CanLeave(g):
 		return rr.harmToOtherGroups(g)
 	}
 	return "no other node can take it now"
@@ -167,12 +167,12 @@ func (rr *Rules) MayRunInPart(groups []int) (keep []int) {
 			if p.Alive() && rr.roster.Allowed(p, g) {
 				others++
 				untold := len(rr.roster.Others) > 1 && !p.Claims.Known // If p can start the group, the monitor moves it there.
-				if untold || rr.roster.StateOn(p, g) == model.GroupFailed {
+				if untold || rr.roster.ReportedState(p, g) == model.GroupFailed {
 					failed++
 				}
 			}
 		}
-		if rr.groups.Monitored(g) && (rr.fitness.MarkedAt(rr.roster.Self, g) || failed == others || rr.policy.Offered(g)) {
+		if rr.groups.Monitored(g) && (rr.fitness.HasFailureMark(rr.roster.Self, g) || failed == others || rr.policy.IsLastCandidate(g)) {
 			keep = append(keep, g)
 		}
 	}

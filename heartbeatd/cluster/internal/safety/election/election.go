@@ -47,7 +47,7 @@ func New(cfg *settings.Config, clock *model.Clock, life *lifecycle.State, roster
 
 // Timers advances the agreement with the peer, polls the witness, and persists the quorum state.
 func (ev *Voter) Timers() {
-	p, leaving := ev.roster.Partner(), ev.life.SaysGoodbye
+	p, leaving := ev.roster.Partner(), ev.life.LeavingQuorum
 	switch {
 	case p == nil:
 		return
@@ -98,7 +98,7 @@ func (ev *Voter) Candidate() arbiter.Candidate {
 	}
 	if p := ev.roster.Other(); p.Report.Runs != "" && (p.Failed() || ev.clock.Due(c.LastCall)) {
 		for g := range ev.groups.Here {
-			if ev.roster.StateOn(p, g) == model.GroupRunning {
+			if ev.roster.ReportedState(p, g) == model.GroupRunning {
 				c.Rivalry = arbiter.RivalUntilStop
 			}
 		}

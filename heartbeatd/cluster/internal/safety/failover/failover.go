@@ -101,7 +101,7 @@ func (f *Controller) Evidence(p *roster.Peer) arbiter.Failover {
 	e := arbiter.Failover{
 		Loss: f.votes.Loss(p), Mode: f.life.Mode(), Off: f.votes.Of(p).Off, Awaited: f.Awaits(p), Unmanaged: p.Unmanaged(),
 		MayHold:   !p.UnheardSinceReload(member.Down) && (!p.Proved() || p.Report.OpenEdit && !p.ShutDown() || f.policy.MayHold(p)),
-		Returning: f.votes.Returning(p) && !f.cfg.Mutated(mutation.ShootWhoReturns), Delegated: !f.policy.IsFencer(p), Grants: len(f.roster.Nodes) > 2,
+		Returning: f.sparesReturning(p), Delegated: !f.policy.IsFencer(p), Grants: len(f.roster.Nodes) > 2,
 	}
 	if p.FencePending() {
 		e.Fence = arbiter.Fencing

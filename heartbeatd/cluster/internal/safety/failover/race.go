@@ -60,7 +60,7 @@ func (f *Controller) FenceEvidence(p *roster.Peer) arbiter.Fence {
 // decide returns the next step of the pending operation.
 func (f *Controller) decide(p *roster.Peer) arbiter.Decision[arbiter.FenceVerdict] {
 	e := f.FenceEvidence(p)
-	if f.cfg.Mutated(mutation.ShootAtOnce) {
+	if f.cfg.Mutated(mutation.FenceAtOnce) {
 		e.Delay = 0
 	}
 	d := e.Decide()
@@ -106,7 +106,7 @@ func (f *Controller) receiveRace(p *roster.Peer, m *message.Message) {
 
 // sparesReturning reports whether the dead node p has just begun a new incarnation, which must not be fenced for the old one.
 func (f *Controller) sparesReturning(p *roster.Peer) bool {
-	return f.votes.Returning(p) && !f.cfg.Mutated(mutation.ShootWhoReturns)
+	return f.votes.Returning(p) && !f.cfg.Mutated(mutation.FenceReturningPeer)
 }
 
 // defend fences a silent node that holds nothing, if it would fence this one otherwise.

@@ -59,8 +59,8 @@ func (f *Controller) ReceiveStatus(p *roster.Peer, m *message.Message) {
 	}
 }
 
-// FencedTaker returns a node that would take over after a graceful stop of this node and then lose its power.
-func (f *Controller) FencedTaker() *roster.Peer {
+// SuccessorBeingFenced returns a node that would take over after a graceful stop of this node and then lose its power.
+func (f *Controller) SuccessorBeingFenced() *roster.Peer {
 	if f.life.InMaintenance() || !f.groups.RunsSomething() {
 		return nil
 	}

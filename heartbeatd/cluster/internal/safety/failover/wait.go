@@ -17,9 +17,9 @@ func (f *Controller) waitLimit() time.Time {
 	return model.Later(f.roster.ListeningSince(f.clock.Started).Add(f.cfg.WaitForPeer), f.refusedAt.Add(f.cfg.Deadtime))
 }
 
-// OtherSecret notes a packet that seems to come from a peer but cannot be verified. A node that has never joined waits
+// NoteWrongSecret notes a packet that seems to come from a peer but cannot be verified. A node that has never joined waits
 // while such packets arrive, because it may have missed a change of the secret while the peer serves.
-func (f *Controller) OtherSecret() {
+func (f *Controller) NoteWrongSecret() {
 	if !f.life.Joined || !f.WaitEnd.IsZero() {
 		f.refusedAt = f.clock.Now
 	}

@@ -249,7 +249,7 @@ func (t *Gate) StartDeferred() {
 
 // lingersElsewhere reports whether a peer's scripts are still at work on group g, although it no longer claims the group.
 func (t *Gate) lingersElsewhere(g int) bool {
-	return slices.ContainsFunc(t.roster.Others, func(p *roster.Peer) bool { return p.Stays() && t.roster.StateOn(p, g).Runs() })
+	return slices.ContainsFunc(t.roster.Others, func(p *roster.Peer) bool { return p.Stays() && t.roster.ReportedState(p, g).Runs() })
 }
 
 // OwesStart reports whether the start of a group that no peer claims is deferred.

@@ -137,7 +137,7 @@ func (t *Gate) explainPeer(self string, g int, reason Reason, p *roster.Peer) st
 	case notstarted.MissingReport:
 		return p.Name + " has not reported whether it runs the group"
 	}
-	if t.roster.StateOn(p, g) == model.GroupFailed {
+	if t.roster.ReportedState(p, g) == model.GroupFailed {
 		return p.Name + " holds it, but could not start it"
 	}
 	return p.Name + " holds it"
@@ -150,7 +150,7 @@ func (t *Gate) runsNowhere(g int) bool {
 	}
 	for _, p := range t.roster.Others {
 		// A peer that does not report the states of its groups is taken to run what it may run.
-		if p.Stays() && (t.roster.StateOn(p, g).Runs() || (p.Report.Runs == "" && t.policy.MayRun(p, g))) {
+		if p.Stays() && (t.roster.ReportedState(p, g).Runs() || (p.Report.Runs == "" && t.policy.MayRun(p, g))) {
 			return false
 		}
 	}

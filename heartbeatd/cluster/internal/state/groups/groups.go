@@ -152,8 +152,8 @@ func (tb *Table) InState(states ...model.GroupState) (list []int) {
 	return list
 }
 
-// MayBeRunning lists the groups that the next incarnation must stop before another node gets them.
-func (tb *Table) MayBeRunning() []int {
+// KeptOverRestart lists the groups that the next incarnation must stop before another node gets them.
+func (tb *Table) KeptOverRestart() []int {
 	return slices.DeleteFunc(tb.InState(model.GroupRunning, model.GroupStuck, model.GroupStarting), func(g int) bool {
 		return tb.Here[g].State == model.GroupStarting && !tb.Here[g].Interrupted
 	})

@@ -19,7 +19,7 @@ type State struct {
 	Phase              Phase
 	Halting            bool // This node has lost quorum, so it stops all groups and restarts its daemon.
 	Reloading          bool // A reload is waiting until the node is idle.
-	SaysGoodbye        bool // The quorum state is being persisted for a graceful stop.
+	LeavingQuorum      bool // The quorum state is being persisted for a graceful stop.
 
 	cfg *settings.Config
 }

@@ -18,7 +18,7 @@ import (
 // sameUnchecked is the entry of FieldSame by which a node delays a failback until it knows whether it could serve.
 const sameUnchecked = " fitness=unchecked"
 
-func (x *Exchange) ChecksWord() string {
+func (x *Exchange) ChecksEntry() string {
 	if x.cfg.AutoFailback != model.FailbackOff && (x.cfg.ReadsAnnouncements || x.FindsStrays() && x.strays.Unchecked()) {
 		return sameUnchecked
 	}
@@ -45,7 +45,7 @@ func (x *Exchange) OwnSettings() string {
 	if c.Fencing && c.FenceDelay > 0 {
 		all = append(all, fenceDelay+"="+c.FenceDelay.String())
 	}
-	return strings.Join(all, " ") + x.HoldingsWord() + x.ChecksWord() + x.keysWord()
+	return strings.Join(all, " ") + x.HoldingsEntry() + x.ChecksEntry() + x.keysEntry()
 }
 
 // fenceDelay need not be equal on all nodes. It is sent because a fencing race depends on whether the peer delays too.
@@ -119,8 +119,8 @@ func onOneOnly(has, lacks string) string {
 // sameKeys begins the entry of FieldSame that has the fingerprints of a node's keys.
 const sameKeys = " keys="
 
-func (x *Exchange) keysWord() string {
-	if x.HoldingsWord() == "" {
+func (x *Exchange) keysEntry() string {
+	if x.HoldingsEntry() == "" {
 		return ""
 	}
 	return sameKeys + strings.Join(plan.Fingerprints(x.cfg.Keys), ",")
@@ -135,8 +135,8 @@ func readFingerprints(same string) []string {
 	return strings.Split(word, ",")
 }
 
-// HoldingsWord returns the entry of FieldSame that shows whether an edit of haresources is still being applied.
-func (x *Exchange) HoldingsWord() string {
+// HoldingsEntry returns the entry of FieldSame that shows whether an edit of haresources is still being applied.
+func (x *Exchange) HoldingsEntry() string {
 	switch {
 	case len(x.cfg.Groups) > 0 && x.cfg.Groups[0].IDs == nil:
 		return ""

@@ -65,7 +65,7 @@ func (x *Exchange) StoppedElsewhere(g int) bool {
 	for _, p := range x.roster.Others {
 		switch {
 		case p.RunsNothing():
-		case p.Report.Runs == "", x.roster.StateOn(p, g) != model.GroupStopped && x.roster.StateOn(p, g) != model.GroupFailed:
+		case p.Report.Runs == "", x.roster.ReportedState(p, g) != model.GroupStopped && x.roster.ReportedState(p, g) != model.GroupFailed:
 			return false
 		}
 	}
@@ -128,7 +128,7 @@ func (x *Exchange) Serves(p *roster.Peer) bool {
 	if p == x.roster.Self {
 		runs = x.groups.Letters()
 	}
-	return strings.Trim(runs, model.IdleLetters) != ""
+	return model.AnyRuns(runs)
 }
 
 // ActivePeer returns another node that runs group g, or nil.
@@ -148,7 +148,7 @@ func (x *Exchange) StateOn(p *roster.Peer, g int) model.GroupState {
 	case p == x.roster.Self || !p.Alive() && !p.Report.At.After(p.LastStatus.Add(x.roster.LinkTimeout(p))):
 		return model.GroupStopped
 	case p.Report.Runs != "":
-		return x.roster.StateOn(p, g)
+		return x.roster.ReportedState(p, g)
 	}
 	if x.policy.ReportsRunning(p, g) {
 		return model.GroupRunning

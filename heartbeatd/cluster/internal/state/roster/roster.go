@@ -88,8 +88,8 @@ func (r *Roster) OtherNode(name string) *Peer {
 	return nil
 }
 
-// StateOn returns the state of group i that p has last reported, or GroupStopped if it has reported none.
-func (r *Roster) StateOn(p *Peer, i int) model.GroupState {
+// ReportedState returns the state of group i that p has last reported, or GroupStopped if it has reported none.
+func (r *Roster) ReportedState(p *Peer, i int) model.GroupState {
 	if runs := p.Report.Runs; runs != "" {
 		return model.GroupState(max(strings.IndexByte(model.GroupLetters, runs[i]), 0))
 	}
@@ -156,8 +156,8 @@ func (r *Roster) MaintenanceText(p *Peer) string {
 	return m.Describe(p.Name)
 }
 
-// WithoutMaintenance lists the live peers that do not support maintenance mode: Heartbeat 3.0.6, or an earlier release.
-func (r *Roster) WithoutMaintenance() (names []string) {
+// LackMaintenanceSupport lists the live peers that do not support maintenance mode: Heartbeat 3.0.6, or an earlier release.
+func (r *Roster) LackMaintenanceSupport() (names []string) {
 	for _, p := range r.Others {
 		if p.Alive() && !p.KnowsMaintenance {
 			names = append(names, p.Name)
@@ -168,7 +168,7 @@ func (r *Roster) WithoutMaintenance() (names []string) {
 
 // MayRunOn reports whether the last report of p leaves it possible that p runs group g.
 func (r *Roster) MayRunOn(p *Peer, g int) bool {
-	s := r.StateOn(p, g)
+	s := r.ReportedState(p, g)
 	return p.Report.Runs == "" || s != model.GroupStopped && s != model.GroupFailed
 }
 

@@ -44,7 +44,7 @@ func (st *State) DataLoss(g int, resource string) DataLoss {
 		s.Changes = arbiter.Diverged
 	}
 	for _, p := range st.roster.Others {
-		s.Overtaken = s.Overtaken || s.Disk != arbiter.DiskUnknown && p.Stays() && st.roster.StateOn(p, g) == model.GroupRunning
+		s.Overtaken = s.Overtaken || s.Disk != arbiter.DiskUnknown && p.Stays() && st.roster.ReportedState(p, g) == model.GroupRunning
 	}
 	name, since := "the peer", st.replicatedAt[resource]
 	if len(st.roster.Others) == 1 {

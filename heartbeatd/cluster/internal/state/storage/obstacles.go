@@ -94,7 +94,7 @@ func (st *State) CannotServe() (why string) {
 func (st *State) LeftToPeer(g int) *copies.Mirror {
 	for _, m := range st.Tracked() {
 		p := st.roster.Other()
-		if m.Cedes() && m.Group == st.cfg.Groups[g].Key && p.Stays() && !st.groups.Here[g].State.Runs() && (!m.IsContested() || st.roster.StateOn(p, g).Runs()) {
+		if m.Cedes() && m.Group == st.cfg.Groups[g].Key && p.Stays() && !st.groups.Here[g].State.Runs() && (!m.IsContested() || st.roster.ReportedState(p, g).Runs()) {
 			return m
 		}
 	}

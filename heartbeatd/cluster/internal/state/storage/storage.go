@@ -104,7 +104,7 @@ func (st *State) PeerBarred() bool {
 
 // PeerConnected reports whether DRBD is connected to the peer. Only with two nodes does a connection identify that peer.
 func (st *State) PeerConnected() bool {
-	return len(st.roster.Nodes) == 2 && !st.cfg.Mutated(mutation.ShootWhoAnswers) && slices.ContainsFunc(st.Mirrors, mirror.MirrorView.Connected)
+	return len(st.roster.Nodes) == 2 && !st.cfg.Mutated(mutation.FenceConnectedPeer) && slices.ContainsFunc(st.Mirrors, mirror.MirrorView.Connected)
 }
 
 func (st *State) MirrorConnected() bool {
@@ -168,10 +168,10 @@ func (st *State) HasPrimary() bool {
 	return slices.ContainsFunc(st.Mirrors, func(m mirror.MirrorView) bool { return m.Primary })
 }
 
-// CurrentReports returns the problems that p has reported and that may still exist. A node that has stopped cannot
+// CurrentTroubles returns the problems that p has reported and that may still exist. A node that has stopped cannot
 // withdraw its last report, and it counts as alive until deadtime has passed. A mirror that is connected has no split
 // brain, whatever was true when p sent its report.
-func (st *State) CurrentReports(p *roster.Peer) []model.Trouble {
+func (st *State) CurrentTroubles(p *roster.Peer) []model.Trouble {
 	if p.ShutDown() {
 		return nil
 	}
@@ -194,7 +194,7 @@ func (st *State) SetMirrors(list, unassigned mirror.List) {
 func (st *State) UnreportedUnassigned() mirror.List {
 	return slices.DeleteFunc(slices.Clone(st.Unassigned), func(m mirror.MirrorView) bool {
 		return m.Primary || slices.ContainsFunc(st.roster.Others, func(p *roster.Peer) bool {
-			return p.Alive() && slices.ContainsFunc(st.CurrentReports(p), func(t model.Trouble) bool { return t.Subject == m.Name })
+			return p.Alive() && slices.ContainsFunc(st.CurrentTroubles(p), func(t model.Trouble) bool { return t.Subject == m.Name })
 		})
 	})
 }

@@ -39,9 +39,9 @@ func (vt *Tally) majorityStays() bool {
 	return vt.Fresh(vt.confirmedBy(func(p *roster.Peer) bool { return !p.ShutDown() || vt.cfg.Mutated(mutation.CountWhoLeft) }))
 }
 
-// majorityIsAsked is majorityStays without dead nodes. Their last confirmation stays fresh for a while, but they get no claims.
+// majorityAlive is majorityStays without dead nodes. Their last confirmation stays fresh for a while, but they get no claims.
 // Only majorities of nodes that get the claims are sure to share a node, which grants each group once.
-func (vt *Tally) majorityIsAsked() bool {
+func (vt *Tally) majorityAlive() bool {
 	return vt.Fresh(vt.confirmedBy(func(p *roster.Peer) bool {
 		return (!p.ShutDown() || vt.cfg.Mutated(mutation.CountWhoLeft)) && !p.DeclaredDead()
 	}))

@@ -44,7 +44,7 @@ func (vt *Tally) Outvotes(p *roster.Peer) bool {
 		return p.Report.RunsAny && p.RunsNothing() && vt.groups.RunsSomething()
 	}
 	for g := range vt.groups.Here {
-		if vt.groups.RunsHere(g) && vt.roster.StateOn(p, g).Runs() {
+		if vt.groups.RunsHere(g) && vt.roster.ReportedState(p, g).Runs() {
 			return true
 		}
 	}
@@ -61,7 +61,7 @@ func (vt *Tally) NeedsVote(p *roster.Peer) bool {
 	if !vt.groups.RunsSomething() && len(failed) == 0 {
 		return false
 	}
-	contested := slices.ContainsFunc(failed, func(g int) bool { return vt.roster.StateOn(p, g).Runs() })
+	contested := slices.ContainsFunc(failed, func(g int) bool { return vt.roster.ReportedState(p, g).Runs() })
 	sendsNone := p.Report.Seq == 0 && vt.clock.Due(p.Report.Due)
 	return contested || vt.Outvotes(p) || p.Report.Seq <= vt.Of(p).Overlap.StartedAfter && !sendsNone
 }

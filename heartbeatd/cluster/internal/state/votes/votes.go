@@ -167,7 +167,7 @@ func (vt *Tally) Evidence() arbiter.Quorum {
 	q := arbiter.Quorum{Enforced: vt.Enforced(), Witness: vt.roster.Partner() != nil, State: vt.witness.State()}
 	switch {
 	case q.Witness, !vt.Configured():
-	case vt.majorityIsAsked():
+	case vt.majorityAlive():
 		q.Majority = arbiter.MajorityAlive
 	case vt.majorityStays():
 		q.Majority = arbiter.MajorityWithDead
