@@ -13,8 +13,9 @@
 //	it has restarted, and may have left groups running            Fence, from policy/classic
 //
 // arbiter.Fence then chooses the moment (race.go). The node that serves less waits longer, or both would lose power. There
-// is no fencing while the peer's DRBD is connected, during wait_for_peer, or by a node that could not serve. Maintenance
-// mode allows it only for a suspended mirror. A failed fencing is retried; only defend limits the attempts.
+// is no fencing during wait_for_peer or, with stonith_delay, while the peer's DRBD is connected. A node that could not serve
+// fences only a peer that hangs. Maintenance mode allows fencing only for a suspended mirror. A failed fencing is retried;
+// only defend limits the attempts.
 package failover
 
 import (
