@@ -12,10 +12,16 @@
 //	it is dead and holds nothing, but would fence this node       defend
 //	it has restarted, and may have left groups running            Fence, from policy/classic
 //
-// arbiter.Fence then chooses the moment (race.go). The node that serves less waits longer, or both would lose power. There
-// is no fencing during wait_for_peer or, with stonith_delay, while the peer's DRBD is connected. A node that could not serve
-// fences only a peer that hangs. Maintenance mode allows fencing only for a suspended mirror. A failed fencing is retried;
-// only defend limits the attempts.
+// The first case needs no fencing if the peer's stop time is over, if it was stopped in maintenance mode, or if another node
+// fences it. The last one is fenced when its time to report is over. For a dead peer, arbiter.Fence chooses the moment:
+//
+//   - With no_quorum, a node waits while quorum forbids it to act. The winner of the vote needs no delay.
+//   - With stonith_delay, the node that serves less or has lost its clients waits longer, or both would lose power (race.go).
+//     A peer that is off or has given way is fenced at once, and one whose DRBD is connected is spared.
+//   - A node that could not serve fences only a peer that hangs.
+//   - There is no fencing during wait_for_peer or a shutdown. Maintenance mode allows it only for a suspended mirror.
+//
+// A failed fencing is retried; only defend limits the attempts.
 package failover
 
 import (

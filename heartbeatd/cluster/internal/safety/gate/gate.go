@@ -11,13 +11,15 @@
 //	stopped         a live node has "stopped GROUP"               it is deferred
 //	joining         communication is not up                       it is deferred
 //	placement       "prefer ... only" excludes this node          it is deferred
-//	copy            the peer may have newer data, out of reach    it is deferred
+//	copy            the peer may have newer data                  it is deferred
 //	quorum          no_quorum does not let this node act          the queue waits
 //	peer            a peer may still run the group                it is deferred
 //	resource        a peer has a resource in another line         the start ends before that resource
 //
 // wait_for_peer is a case of the rule "peer". A deferred start does not hold up the queue, and is made as soon as the gate
 // opens if the group is still this node's. Gate.Blocker has the rules, and reasons.go puts them into words for the status.
+// A group that already runs here skips the rules joining, placement, copy and peer. One that has a stopped line is not
+// even queued; package edits starts it when the line is gone.
 package gate
 
 import (

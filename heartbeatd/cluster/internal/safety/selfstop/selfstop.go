@@ -1,20 +1,23 @@
 // Package selfstop answers "when does this node stop itself?".
 //
 // With "no_quorum stop", a peer may take over without fencing once the stop time of this node is over. So a node that runs
-// groups, and has neither confirmed heartbeats nor the vote of the witness, must be harmless by then. Otherwise the service
-// would have two owners. Guard.Enforce applies arbiter.Stop in each step:
+// groups, and has neither confirmed heartbeats nor quorum, must be harmless by then. Otherwise the service would have two
+// owners. The limit is deadtime plus the time of no_quorum after the last confirmed heartbeat. Guard.Enforce applies
+// arbiter.Stop in each step:
 //
-//	stop     at votes.Tally.StopBegin, or as soon as the peer has the vote; the daemon then starts again and waits
+//	stop     with up to 3/4 of that time left, or once the peer has the vote; the daemon then starts again and waits
 //	pause    instead, with no_quorum_pause, if every mirror is suspended; quorum resumes the groups
 //	go on    instead, while the peer is known to have no current copy
-//	reset    if a group still runs at StopLimit, if the peer takes over from a pause, or if it already runs the group
+//	reset    if a group still runs one keepalive before the limit, or if the winner of the vote runs it too;
+//	         during a pause, if the peer wins, the daemon stops, or a reconnected mirror blocks the peer
 //
 // Guard.WatchdogTime makes the watchdog do the same if the daemon hangs. Maintenance mode suspends the rule once the peer
 // has confirmed it.
 //
 // With or without quorum, Guard.GiveWay resets a node that can neither serve nor stop while its peer could serve. Its causes
-// are a failed disk (package recovery), lost clients with a suspended mirror (storage), and a failed service (supervise).
-// The daemon itself resets the machine after a failed stop script, and package cluster stops the groups of a clone.
+// are a failed disk (package recovery), lost clients with a suspended mirror (storage), and a hung mirror (supervise).
+// The daemon itself resets the machine after a failed stop or the end of a failfast client, and package cluster stops the
+// groups of a clone. The setting "emergency" can replace a reset with an exit or a log line.
 package selfstop
 
 import (
