@@ -33,7 +33,7 @@ func compareRanks(a, b int) int { return cmp.Compare(cmp.Or(a, math.MaxInt), cmp
 // causes folds the problems of the verdict under their causes.
 func (f *facts) causes() []Problem {
 	sorted := slices.Clone(f.problems)
-	slices.SortStableFunc(sorted, func(a, b cluster.Problem) int { return compareRanks(problem.Of(a.Kind).Rank, problem.Of(b.Kind).Rank) })
+	slices.SortStableFunc(sorted, func(a, b cluster.Problem) int { return compareRanks(f.rank(a), f.rank(b)) })
 	var families [][]cluster.Problem // Each has a cause and then its effects.
 	for _, p := range sorted {
 		i := slices.IndexFunc(families, func(family []cluster.Problem) bool {
@@ -67,7 +67,7 @@ func (f *facts) fold(cause cluster.Problem, effects []cluster.Problem) Problem {
 		return cmp.Or(compareRanks(problem.Of(a.Kind).Blocker, problem.Of(b.Kind).Blocker), health.Rank(b.Severity)-health.Rank(a.Severity))
 	})
 	p := f.show(cause)
-	if len(effects) > 0 && problem.Of(effects[0].Kind).Blocker > 0 { // The outage comes before the repair of the lost node.
+	if len(effects) > 0 && !f.isolates(cause) && problem.Of(effects[0].Kind).Blocker > 0 { // The outage comes before the repair of the lost node.
 		p.Runbook = problem.Of(effects[0].Kind).Runbook
 	}
 	p.Next = f.next(cause, effects)
@@ -83,7 +83,7 @@ func isOutage(p cluster.Problem) bool { return problem.Of(p.Kind).Is(problem.Out
 
 // explains reports whether p is an effect of cause.
 func (f *facts) explains(cause, p cluster.Problem) bool {
-	return slices.ContainsFunc(problem.Of(cause.Kind).Causes, func(e problem.Effect) bool {
+	return f.isolates(cause) && f.followsFromIsolation(p) || slices.ContainsFunc(problem.Of(cause.Kind).Causes, func(e problem.Effect) bool {
 		return (slices.Contains(e.Kinds, p.Kind) || problem.Of(p.Kind).Is(e.Traits)) && f.related(e.When, cause, p)
 	})
 }
@@ -157,6 +157,9 @@ func (f *facts) public(p cluster.Problem) string {
 
 // describe says what is wrong, without the remedy.
 func (f *facts) describe(p cluster.Problem) string {
+	if f.isolates(p) {
+		return f.Node + " is cut off: it has no carrier for its clients, and hears no other node"
+	}
 	text := cmp.Or(p.Fact+p.Output, p.Text)
 	switch p.Kind {
 	case cluster.KindNodeDead:

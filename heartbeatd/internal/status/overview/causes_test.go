@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/overview/samples"
 )
@@ -27,5 +28,24 @@ func TestMirrorWithoutAGroupGetsNoVerbThatNeedsOne(t *testing.T) {
 		if next := fmt.Sprint(Of(v).Problems[0].Next); strings.Contains(next, "hb disk") || !strings.Contains(next, "compat/recovery.md") {
 			t.Errorf("%s: %s", name, next)
 		}
+	}
+}
+
+func TestUnpluggedNodeDoesNotBlameItsPeer(t *testing.T) {
+	for fenced, want := range map[bool]string{false: "serv-b is cut off", true: "serv-a is dead"} {
+		v := samples.Blocked()
+		v.Nodes[0].Fenced = fenced
+		v.Troubles = append(v.Troubles, cluster.Trouble{Node: v.Node, Kind: "standby_no_carrier", Subject: "eth0", Text: "no carrier"})
+		s := Of(v)
+		if p := s.Problems[0]; !strings.Contains(p.Text, want) || !fenced && (strings.Contains(fmt.Sprint(p.Next), "--off") || s.Groups[0].State != stateUnknown) {
+			t.Errorf("fenced=%v: %+v and %+v", fenced, p, s.Groups[0])
+		}
+	}
+}
+
+func TestRiskNamesTheStandbyWithTheOnlyDisk(t *testing.T) {
+	v := samples.All["failed-disk"]()
+	if got := fmt.Sprint(Of(v).Risks()); !strings.Contains(got, "failure of serv-b, which has the only good disk of r0") {
+		t.Error(got)
 	}
 }

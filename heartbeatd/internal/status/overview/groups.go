@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -85,6 +86,8 @@ func (f *facts) groupState(g cluster.GroupView) (state, note string) {
 		return g.State, ""
 	case g.State == "stuck":
 		return stateFailing, "its stop failed"
+	case f.isolated():
+		return stateUnknown, cmp.Or(f.partner(), "another node") + " may run it"
 	case g.State == "failed":
 		return stateDown, "its start failed"
 	case f.has("group_unknown", g.Key):

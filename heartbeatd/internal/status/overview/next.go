@@ -90,6 +90,9 @@ var restoreStep = Step{Text: "If the data of the peer is lost for good, restore 
 
 // next returns the steps of p's row, unless the state of the cluster allows better ones.
 func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
+	if f.isolates(p) {
+		return f.nextWhenIsolated()
+	}
 	usual := f.stepsOf(p.Kind, p)
 	if m := f.mirror(p.Subject); m.Name != "" && m.Group == "" && oneOf(p.Kind, cluster.KindMirrorSplitBrain, cluster.KindMirrorDiskFailed) {
 		return []Step{usual[0], {Text: "No group names this mirror, so repair it with drbdadm, as compat/recovery.md in the manual shows"}}

@@ -48,13 +48,31 @@ func (p Proof) Result() string {
 
 // Risks names the faults that the working groups would not survive, unless a problem already does.
 func (s Status) Risks() (list []string) {
-	if s.Severity != health.Warning || slices.ContainsFunc(s.Problems, func(p Problem) bool { return p.Kind == proof.KindNoFailover }) {
+	if s.Severity != health.Warning {
 		return nil
+	}
+	list = s.diskRisks()
+	if slices.ContainsFunc(s.Problems, func(p Problem) bool { return p.Kind == proof.KindNoFailover }) {
+		return list
 	}
 	for _, g := range s.Groups {
 		for _, p := range g.Proofs {
 			if p.Name == proof.Failover && p.State == proof.Failed && g.State == stateUp {
 				list = append(list, g.Name+": "+p.Text)
+			}
+		}
+	}
+	return list
+}
+
+// diskRisks names each standby on whose disk a group depends. The proof failover covers only the active node.
+func (s Status) diskRisks() (list []string) {
+	for _, m := range s.Mirrors {
+		good := slices.DeleteFunc(slices.Clone(m.Disks), func(d Part) bool { return d.Severity != health.OK })
+		known := !slices.ContainsFunc(m.Disks, func(d Part) bool { return d.Severity == "" })
+		for _, g := range s.Groups {
+			if g.Name == m.Group && g.State == stateUp && known && len(good) == 1 && good[0].Name != UnnamedPeer && !slices.Contains(g.Nodes, good[0].Name) {
+				list = append(list, g.Name+": it would not survive a failure of "+good[0].Name+", which has the only good disk of "+m.Name)
 			}
 		}
 	}

@@ -1,0 +1,45 @@
+package overview
+
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/status/problem"
+)
+
+// A node that has no carrier and hears no peer is more likely unplugged than the only survivor.
+
+// isolates reports whether p is this node's own lack of carrier, while all peers are silent for no known reason.
+func (f *facts) isolates(p cluster.Problem) bool {
+	if p.Node != f.Node || !oneOf(p.Kind, "carrier_lost", "standby_no_carrier") {
+		return false
+	}
+	silent := 0
+	for _, n := range f.Nodes {
+		switch {
+		case n.Type == "ping", n.Name == f.Node:
+		case n.Left, n.Fenced, n.Reset, n.Status != "dead" && n.LastMS >= 0 && !f.has("heartbeat_late", n.Name):
+			return false
+		default:
+			silent++
+		}
+	}
+	return silent > 0
+}
+
+func (f *facts) isolated() bool { return slices.ContainsFunc(f.problems, f.isolates) }
+
+func (f *facts) rank(p cluster.Problem) int {
+	if f.isolates(p) {
+		return problem.Of(cluster.KindNodeDead).Rank - 1
+	}
+	return problem.Of(p.Kind).Rank
+}
+
+func (f *facts) followsFromIsolation(p cluster.Problem) bool {
+	return f.isolates(p) || oneOf(p.Kind, cluster.KindNodeDead, "heartbeat_late", "node_starting", cluster.KindPingDead, "witness_unreachable")
+}
+
+func (f *facts) nextWhenIsolated() []Step {
+	return []Step{{Text: "Check the cables and the switch ports of " + f.Node}, {Text: "Its peer may be serving. See the status there", Command: "hb status", Node: f.partner()}}
+}
