@@ -74,7 +74,7 @@ const maxNotes = 8
 
 // Episodes finds what happened. The records are in the order of their time.
 func Episodes(records []Record) (all []*Episode) {
-	b := builder{last: map[string]pending{}, left: map[string]bool{}, up: map[string]time.Time{}, down: map[string]bool{}, reloaded: map[string]time.Time{}}
+	b := builder{last: map[string]pending{}, left: map[string]bool{}, up: map[string]time.Time{}, down: map[string]bool{}, reloaded: map[string]time.Time{}, reloading: map[string]bool{}}
 	for i, r := range records {
 		if i > 0 && slices.ContainsFunc(records[max(0, i-20):i], func(o Record) bool { // the same line in two files
 			return o.Text == r.Text && o.Node == r.Node && o.Program == r.Program && r.At.Sub(o.At) < time.Second && o.Fine != r.Fine
@@ -100,9 +100,12 @@ type builder struct {
 	gone time.Time          // when the first service went
 	left map[string]bool    // nodes that said goodbye: their silence is no news
 
-	up       map[string]time.Time // when each node last started
-	down     map[string]bool      // nodes that have stopped or died since
-	reloaded map[string]time.Time // when each node last began a reload
+	up        map[string]time.Time // when each node last started
+	down      map[string]bool      // nodes that have stopped or died since
+	reloaded  map[string]time.Time // when each node last ended a reload
+	reloading map[string]bool
+
+	failed *Episode // The last episode has ended with a failed start, so its outage goes on.
 }
 
 // pending is a step that still runs, and the process that does it.
@@ -156,7 +159,13 @@ func (b *builder) because(r Record, cause, event string) {
 
 // started: a node says so itself, or another one hears it again.
 func (b *builder) started(r Record, node, event string) {
-	if !b.down[node] && r.At.Sub(b.reloaded[node]) <= together {
+	// A reload can wait long for a job. The record of a node has only its real starts.
+	recorded := r.Number > 0 && node == r.Node
+	if b.reloading[node] && !recorded {
+		b.reloaded[node] = r.At
+	}
+	delete(b.reloading, node)
+	if !b.down[node] && !recorded && r.At.Sub(b.reloaded[node]) <= together {
 		return
 	}
 	// A peer logs the same line for a start and for a reload. It would have seen the node go before a start.
@@ -207,7 +216,7 @@ func (b *builder) read(r Record) {
 		}
 	case standby.MatchString(text):
 		m := standby.FindStringSubmatch(text)
-		b.because(r, "hb_standby "+m[2]+" on "+m[1], m[1]+" standby "+m[2])
+		b.because(r, "switchover of "+m[2]+" from "+m[1], m[1]+" standby "+m[2])
 	case goodbye.MatchString(text):
 		m := goodbye.FindStringSubmatch(text)
 		b.because(r, "heartbeat was stopped on "+m[1], m[1]+" stops")
@@ -216,7 +225,7 @@ func (b *builder) read(r Record) {
 		b.because(r, "heartbeat was stopped on "+r.Node, r.Node+" stops")
 		b.down[r.Node] = true
 	case reload.MatchString(text):
-		b.reloaded[r.Node] = r.At
+		b.reloading[r.Node] = true
 		b.command(r, "heartbeat was reloaded on "+r.Node)
 	case byHand.MatchString(text):
 		b.command(r, byHand.FindStringSubmatch(text)[1]+" on "+r.Node)
@@ -295,11 +304,26 @@ func (b *builder) close() {
 	if n := len(e.Steps); n > 0 && !b.gone.IsZero() {
 		s := e.Steps[n-1]
 		e.Lost, e.Ended = true, s.Op == "start"
-		e.Away = s.At.Add(max(s.Took, 0)).Sub(b.gone)
+		e.Away = s.end().Sub(b.gone)
+		if f := b.failed; f != nil && e.retries(f) {
+			e.Away, e.Since = f.Away+s.end().Sub(f.Steps[len(f.Steps)-1].end()), f.Since
+		}
+		if b.failed = nil; !e.Ended {
+			b.failed = e
+		}
 	}
 	if e.Cause != "" || len(e.Steps) > 0 || len(e.Notes) > 0 {
 		b.all = append(b.all, e)
 	}
 	b.now, b.gone = nil, time.Time{}
 	clear(b.last)
+}
+
+func (s Step) end() time.Time { return s.At.Add(max(s.Took, 0)) }
+
+// retries reports whether e soon starts a resource that the earlier episode has started in vain. Heartbeat waits 30 s for that.
+func (e *Episode) retries(earlier *Episode) bool {
+	return e.At.Sub(earlier.Steps[len(earlier.Steps)-1].end()) <= 2*together && slices.ContainsFunc(e.Steps, func(s Step) bool {
+		return s.Op == "start" && slices.ContainsFunc(earlier.Steps, func(o Step) bool { return o.Op == s.Op && o.Resource == s.Resource && o.Args == s.Args })
+	})
 }

@@ -89,9 +89,9 @@ func TestBadDayIsTold(t *testing.T) {
 	causes := slices.DeleteFunc(regexp.MustCompile(`(?m)^ *(\S+)  \w+ +\d+ \S+  (.*)$`).FindAllStringSubmatch(story, -1),
 		func(m []string) bool { return strings.HasPrefix(m[2], "heartbeat is started") }) // one line or two, as fast as the machine is
 	day := []struct{ cause, replay string }{
-		{"hb_standby all on node1", `LabRsc::a was on node1\n.*LabRsc::a runs on node2;`},
+		{"switchover of all from node1", `LabRsc::a was on node1\n.*LabRsc::a runs on node2;`},
 		{"heartbeat was stopped on node2", `LabRsc::a was on node2.*LabRsc::a runs on node1;`},
-		{"hb_standby local on node1", `LabRsc::b was on node1\n.*LabRsc::a runs on node2;`},
+		{"switchover of local from node1", `LabRsc::b was on node1\n.*LabRsc::a runs on node2;`},
 		{"node2 sent no heartbeats: node1 declared it dead", `node2 was last heard.*Simulation:\n.*node2 dies; it ran LabRsc::a LabRsc::a2\n.*LabRsc::a runs on node1;`},
 	}
 	if len(causes) != len(day) {

@@ -1,0 +1,37 @@
+package timeline
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// lastEpisode reads lines "SECOND NODE TEXT".
+func lastEpisode(lines ...string) *Episode {
+	var records []Record
+	for _, line := range lines {
+		f := strings.SplitN(line, " ", 3)
+		second, _ := strconv.ParseInt(f[0], 10, 64)
+		records = append(records, Record{At: time.Unix(second, 0), Node: f[1], Text: f[2]})
+	}
+	all := Episodes(records)
+	return all[len(all)-1]
+}
+
+func TestOutageIncludesAFailedStartOnTheStandby(t *testing.T) {
+	for started, want := range map[string]time.Duration{"db": 24 * time.Second, "other": time.Second} {
+		e := lastEpisode("0 a a wants to go standby [all]", "1 a Running systemctl stop db", "2 b Running systemctl start db", "20 b Running systemctl stop db",
+			"23 b b wants to go standby [foreign]", "24 b Running systemctl stop "+started, "25 a Running systemctl start "+started)
+		if e.Away != want {
+			t.Errorf("%s: the outage is %v, want %v", started, e.Away, want)
+		}
+	}
+}
+
+func TestSlowReloadIsNoStart(t *testing.T) {
+	e := lastEpisode("0 a Heartbeat restart triggered.", "90 a Configuration validated. Starting heartbeat", "91 b Heartbeat restart on node a")
+	if e.Cause != "heartbeat was reloaded on a" {
+		t.Error(e.Cause)
+	}
+}
