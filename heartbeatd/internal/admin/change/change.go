@@ -63,8 +63,16 @@ type Change struct {
 // refuses if the operator has made edits that are not applied. The result includes drbdd.cf; each node keeps the settings
 // of that file in which it differs from the local node. To leave a node out, add it to the session's Without.
 func Current(ctx context.Context, s *run.Session) (files.Set, error) {
+	return CurrentUnless(ctx, s, func(_, _ files.Set) bool { return false })
+}
+
+// CurrentUnless is Current, but takes an interrupted change back if the verb would only reverse it.
+func CurrentUnless(ctx context.Context, s *run.Session, reverses func(old, next files.Set) bool) (files.Set, error) {
 	v, m, err := settled(ctx, s)
 	if err == nil && v.history.last().unfinished() {
+		if r := v.history.last(); r.Phase == pending && r.Undoes == "" && r.Options.Inverse == "" && reverses(r.old[s.Local], r.next[s.Local]) {
+			r.Phase = restoring
+		}
 		if err := resume(ctx, s, v); err != nil {
 			return nil, err
 		}

@@ -53,7 +53,7 @@ type record struct {
 	Rebinds     bool                `json:"rebinds,omitempty"`      // A service listened on a virtual IP that the change removes.
 
 	// 0.3.0 neither writes nor reads the following.
-	Bound []netip.Addr `json:"bound,omitempty"` // These are the virtual IPs that the groups of those services lose.
+	Bound []netip.Addr `json:"bound,omitempty"` // These are the virtual IPs that the groups of those services lose, or new ones that their files name.
 	Away  []string     `json:"away,omitempty"`  // These nodes had missed a change, so their old files are not the previous version.
 
 	old, next map[string]files.Set

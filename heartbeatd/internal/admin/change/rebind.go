@@ -25,10 +25,10 @@ const listenTime = time.Minute
 
 // rebind is a group that keeps a service and loses a virtual IP.
 type rebind struct {
-	group    config.Group // This is its new version.
-	index    int
-	resource string // Only this group has it.
-	lost     []netip.Addr
+	group        config.Group // This is its new version.
+	index        int
+	resource     string // Only this group has it.
+	lost, gained []netip.Addr
 }
 
 func virtualIPs(groups ...config.Group) (list []netip.Addr) {
@@ -56,7 +56,9 @@ func (c *Change) rebinds(from, to files.Set) (list []rebind) {
 		lost := slices.DeleteFunc(virtualIPs(g), func(ip netip.Addr) bool { return slices.Contains(kept, ip) })
 		for _, r := range g.Resources {
 			if heirs := next.Resources.GroupsWith(r.Raw); len(lost) > 0 && r.Spec().RunsProgram() && len(heirs) == 1 {
-				list = append(list, rebind{next.Resources.Groups[heirs[0]], heirs[0], r.Raw, lost})
+				heir := next.Resources.Groups[heirs[0]]
+				gained := slices.DeleteFunc(virtualIPs(heir), func(ip netip.Addr) bool { return slices.Contains(virtualIPs(g), ip) })
+				list = append(list, rebind{heir, heirs[0], r.Raw, lost, gained})
 				break
 			}
 		}
@@ -74,6 +76,10 @@ func (c *Change) planRebinds(ctx context.Context) error {
 	for _, r := range c.rebinds(c.old[c.s.Local], c.next[c.s.Local]) {
 		if slices.ContainsFunc(c.nodes, func(n *node) bool { return listensOn(n.Listeners, r.lost) }) {
 			c.Rebinds, lost = true, append(lost, r.lost...)
+		} else if ip, _, err := c.namedByService(ctx, r.gained); err != nil {
+			return err
+		} else if ip.IsValid() { // The service may have been restarted with that file, and skipped the address.
+			c.Rebinds, c.Bound = true, append(c.Bound, ip)
 		}
 	}
 	c.Bound = append(c.Bound, lost...)
@@ -143,6 +149,8 @@ func (c *Change) withRebinds(steps []run.Step, last run.Step, from, to map[strin
 		text := fmt.Sprintf("Restart group %s if a service still listens on %s.", r.group.Label(), r.lost[0])
 		if c.Phase == restoring {
 			text = "Restart group " + r.group.Label() + " unless it listens on its previous address."
+		} else if listensOn(c.Bound, r.gained) {
+			text = "Restart group " + r.group.Label() + " unless a service has bound its new address."
 		}
 		steps = append(steps, run.Step{Text: text, Run: func(ctx context.Context) error {
 			for _, n := range c.nodes {
@@ -194,7 +202,7 @@ func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {
 	if err := c.s.On(n.name).StartGroup(ctx, r.resource, true); err != nil {
 		return fmt.Errorf("group %s does not start with its new address (the reason is in the log of heartbeat on %s): %w", r.group.Label(), n.name, err)
 	}
-	if c.Phase == restoring {
+	if c.Phase == restoring || c.Bound != nil && !listensOn(c.Bound, r.lost) { // It may listen on all addresses.
 		return nil
 	}
 	ip, file, err := c.namedByService(ctx, virtualIPs(r.group))

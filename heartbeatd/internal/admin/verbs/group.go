@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -125,7 +126,11 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 			return err
 		}
 	}
-	files, conf, err := c.configuration(ctx)
+	files, err := change.CurrentUnless(ctx, c.Session, func(old, next files.Set) bool { return !stopped && c.onlyStops(old, next) })
+	if err != nil {
+		return err
+	}
+	conf, err := files.Config(c.Env())
 	if err != nil {
 		return err
 	}
@@ -164,6 +169,20 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 		steps = slices.Concat(c.revive(v, g), steps, []run.Step{c.awaitGroup(v.Node, g, "is healthy", isHealthy)})
 	}
 	return c.Do(ctx, steps)
+}
+
+// onlyStops reports whether a change does nothing but stop the group of the first operand.
+func (c *call) onlyStops(old, next files.Set) bool {
+	conf, err := next.Config(c.Env())
+	if err != nil {
+		return false
+	}
+	i, err := findConfiguredGroup(conf, c.Args[0])
+	if err != nil || !slices.Contains(conf.Stopped, i) {
+		return false
+	}
+	started, err := withStopped(next, c.Env(), conf, i, false)
+	return err == nil && maps.Equal(started, old)
 }
 
 // withoutLocalName removes the name of a group unless all nodes have it, so that a new line of haext.cf has the group's key.

@@ -66,3 +66,27 @@ func TestStopRefusesAtOnceBesideHeartbeat(t *testing.T) {
 		}
 	})
 }
+
+func TestStartTakesAnInterruptedStopBack(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		hb(t, w, "a", "stop web -y")
+		copied := slices.Index(w.Trace, "a.WriteConfig")
+		w = servicePair(t)
+		_, _ = hbWith(w, "a", hosttest.Fault{Request: copied, Kind: hosttest.Killed}, "stop web -y")
+		if out := hb(t, w, "a", "start web -y"); !strings.Contains(out, "is taken back") || w.RunsOn("web.service") != "a" {
+			t.Error(out)
+		}
+	})
+}
+
+func TestServiceThatWasRestartedBeforeApplyGetsItsAddress(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		editWeb(w)
+		rewrite(w, "a", webConf, "listen ", "optional listen ")
+		hb(t, w, "a", "restart web -y")
+		hb(t, w, "a", "apply -y")
+		if got := w.Nodes["a"].ListensOn("web.service"); got.String() != "192.0.2.21" {
+			t.Errorf("web listens on %v", got)
+		}
+	})
+}
