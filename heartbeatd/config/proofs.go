@@ -17,13 +17,26 @@ func parseProofsExclude(e *Ext, _, rest token, at func(token) Pos) (args []strin
 		if !ok {
 			return nil, extFail(at(w), fmt.Sprintf("proofs_exclude: %q is not a port, an address or a path", w.text), remedy)
 		}
+		if why := doubtfulExclusion(w.text); why != "" { // Such a line has been accepted before, and must not prevent a start.
+			fs = append(fs, Finding{Level: Warn, Stage: StageExt, Pos: at(w), Text: fmt.Sprintf("proofs_exclude: %q %s", w.text, why), Remedy: "name each path or address, with blanks between them"})
+		}
 		args = append(args, word)
 	}
 	if args == nil {
 		return nil, extFail(at(rest), "proofs_exclude: the value is missing", remedy)
 	}
 	e.ProofsExclude = append(e.ProofsExclude, args...)
-	return args, nil
+	return args, fs
+}
+
+func doubtfulExclusion(word string) string {
+	if p, err := netip.ParsePrefix(word); err == nil && p == p.Masked() && p.Bits() < p.Addr().BitLen()-1 {
+		return "is a network, and excludes none of its hosts"
+	}
+	if strings.ContainsAny(word, ",;{") {
+		return "is taken as one name, and not as a list"
+	}
+	return ""
 }
 
 // canonicalExclusion spells a word as the status prints it, so that exclusions can be compared as text.

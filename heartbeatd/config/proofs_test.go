@@ -18,3 +18,11 @@ func TestProofsExclude(t *testing.T) {
 		}
 	}
 }
+
+func TestExclusionThatCannotWorkIsNamed(t *testing.T) {
+	for word, warnings := range map[string]int{"/srv/a,": 1, "/srv/a,/srv/b": 1, "bond:a,b": 1, "192.0.2.0/24": 1, "192.0.2.10/32": 0, "/srv/*": 0} {
+		if e, found := config.ParseExt(config.ExtName, []byte("proofs_exclude "+word)); found.Refused() || len(found) != warnings || len(e.ProofsExclude) != 1 {
+			t.Errorf("%s: %v", word, found)
+		}
+	}
+}
