@@ -27,9 +27,15 @@ const (
 	Directory Kind = "directory"
 	User      Kind = "user"
 	Group     Kind = "group"
-	// Argument is a path on the command line, such as a script. It counts only if it is a file on the first node.
+	// Argument is a path on the command line, such as a script. See MayBeAbsent.
 	Argument Kind = "argument"
 )
+
+// scriptArgument matches the paths on a command line that are programs. Any other may be optional, or an output.
+var scriptArgument = regexp.MustCompile(`/s?bin/[^/]+$|\.(py|sh|pl|rb|php|[cm]?js|jar)$`)
+
+// MayBeAbsent reports whether the need is a path on a command line that does not look like a program.
+func (n Need) MayBeAbsent() bool { return n.Kind == Argument && !scriptArgument.MatchString(n.Name) }
 
 // Within reports whether a path is, or lies below, one of the directories. They may be patterns.
 func Within(name string, dirs ...string) bool {

@@ -23,9 +23,6 @@ import (
 	"example.org/classicha.git/internal/proc"
 )
 
-// scriptArgument matches the paths on a command line that are programs. Any other may be optional, or an output.
-var scriptArgument = regexp.MustCompile(`/s?bin/[^/]+$|\.(py|sh|pl|rb|php|[cm]?js|jar)$`)
-
 // Lacks says what this standby lacks to start a resource, or returns "".
 func (h *Host) Lacks(ctx context.Context, r resource.Resource) string {
 	s := r.Spec()
@@ -113,7 +110,7 @@ func missing(ctx context.Context, need needs.Need, provided []string) string {
 		if code, _ := proc.Run(ctx, proc.Command{Path: "/usr/bin/getent", Args: []string{database, "--", need.Name}, Timeout: systemdLimit}).ExitCode(); code != notFound {
 			return ""
 		}
-	case leadsInto(need.Name, provided), need.Kind == needs.Argument && !scriptArgument.MatchString(need.Name):
+	case leadsInto(need.Name, provided), need.MayBeAbsent():
 		return ""
 	case need.Kind == needs.Program:
 		lack := missingProgram(need.Name, provided)

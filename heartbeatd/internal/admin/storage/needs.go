@@ -25,7 +25,7 @@ func (j *Job) Needs(first []ServiceFacts) (list []needs.Need) {
 // needs refuses a node on which a unit could not start. What the first node lacks too is reported only for that node.
 func (p *preflight) needs(n int) {
 	for _, need := range p.Facts[n].Lacks {
-		if n == 0 && need.Kind == needs.Argument || n > 0 && slices.Contains(p.Facts[0].Lacks, need) {
+		if n == 0 && need.MayBeAbsent() || n > 0 && slices.Contains(p.Facts[0].Lacks, need) {
 			continue
 		}
 		what, remedy := string(need.Kind)+" "+need.Name, `install it there, or list it under "same" in haext.cf so that it is copied`
