@@ -15,11 +15,11 @@ type activityLog struct {
 
 // openActivityLog starts with an empty log. The room in the metadata limits al-extents, as it does in the kernel.
 func (b *backing) openActivityLog() (err error) {
-	most := uint32(b.super.Ring().MaxExtents())
+	most := uint32(b.super.MaxExtents())
 	if b.opts.ALExtents > most && metadata.Bits(b.usable) > uint64(most)*metadata.ExtentBits {
 		b.v.logf(Warn, "al-extents is %d, but the metadata has room for only %d; see THE ACTIVITY LOG in drbdmeta(8)", b.opts.ALExtents, most)
 	}
-	b.opts.ALExtents = min(b.opts.ALExtents, most)
+	b.opts.ALExtents = min(b.opts.ALExtents, uint32(b.super.Ring().MaxExtents()))
 	b.al = activityLog{b: b, off: !b.opts.ALUpdates}
 	b.al.Log, err = actlog.New(&b.super, int(b.opts.ALExtents), b.queueTransaction)
 	return err

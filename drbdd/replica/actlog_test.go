@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -115,5 +116,13 @@ func TestWarningIfTheMetadataLimitsTheLog(t *testing.T) {
 		if b.opts.ALExtents != c.slots || warns != c.warns {
 			t.Errorf("%+v: got %d slots, warning: %v", c, b.opts.ALExtents, warns)
 		}
+	}
+}
+
+func TestWarningAllowsForTheRecordBlock(t *testing.T) {
+	b := largeDisk(t)
+	b.super.RecordTag, b.super.ALStripeSize4k, b.usable, b.opts.ALExtents = 1, 8, 5515*testExtent, metadata.ALMaxSlots
+	if err := b.openActivityLog(); err != nil || !strings.Contains(fmt.Sprint(b.v.r.out), "room for only 5514") {
+		t.Error(err, b.v.r.out)
 	}
 }

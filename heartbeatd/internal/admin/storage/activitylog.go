@@ -10,13 +10,13 @@ import (
 // it. The size of the activity log then follows from the disk: DRBD limits al-extents to what the metadata has room
 // for, and a log never holds more extents than the disk has.
 const (
-	// defaultLogCovers is what the 32 KiB that create-md gives the log are enough for: 6433 extents of 4 MiB.
-	defaultLogCovers = 6433 << 22
-
 	// largeLog is enough for the maximum of 65534 extents, which needs 292 KiB. It is a power of two, because the
 	// kernel's DRBD loses its place in any other ring when the transaction number wraps.
 	largeLog = "--al-stripes=1 --al-stripe-size-kB=512"
 )
+
+// defaultLogCovers is the largest mirror for which the 32 KiB that create-md gives the log are enough, beside the records of drbdd.
+var defaultLogCovers = int64(metadata.Ring{Stripes: 1, Stripe4k: metadata.DefaultRing.Blocks() - 1}.MaxExtents()) << 22
 
 // LargeRing is largeLog.
 var LargeRing = metadata.Ring{Stripes: 1, Stripe4k: 128}

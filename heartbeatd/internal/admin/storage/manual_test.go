@@ -29,7 +29,7 @@ func TestManualStepsWriteOnlyToANewMirror(t *testing.T) {
 func TestMetadataIsSizedForTheDisk(t *testing.T) {
 	const small, large = "drbdadm create-md r0", "drbdadm -- --al-stripes=1 --al-stripe-size-kB=512 create-md r0"
 	for sizes, want := range map[[2]int64]string{
-		{1 << 30, 1 << 30}: small, {6433 << 22, 6433 << 22}: small, {6433<<22 + 512, 6433<<22 + 512}: large, {100 << 30, 20 << 30}: small, {100 << 30, 8 << 40}: large,
+		{1 << 30, 1 << 30}: small, {5514 << 22, 5514 << 22}: small, {5514<<22 + 512, 5514<<22 + 512}: large, {100 << 30, 20 << 30}: small, {100 << 30, 8 << 40}: large,
 	} {
 		s := &State{Job: &Job{Disk: "/dev/sdb"}, Facts: []Facts{{Disk: Disk{Size: sizes[0]}}, {Disk: Disk{Size: sizes[1]}}}}
 		manual := ManualSteps(s.Job, true, s.MirrorSize())
