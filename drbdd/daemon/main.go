@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/docs"
 	"example.org/classicha.git/drbdd/flusher"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/internal/getopt"
@@ -181,6 +182,7 @@ func (s *Server) protect() {
 	}
 	if s.set.MLock {
 		warn("cannot lock memory", memlock.All())
+		memlock.Release(docs.Drbd)
 	}
 	if err := flusher.Protect(); err != nil {
 		s.logf(replica.Warn, "drbd", "drbdd and its devices may hang forever when memory is low: %v", err)

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.org/classicha.git/docs"
 	"example.org/classicha.git/drbdd/flusher"
 	"example.org/classicha.git/internal/memlock"
 )
@@ -81,4 +82,5 @@ func settle() {
 	os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0)
 	_ = flusher.Protect() // the daemon says what follows where this fails
 	_ = memlock.All()
+	memlock.Release(docs.Drbd)
 }
