@@ -29,8 +29,11 @@ KEY=$(echo "$keys" | awk -F: '$1 == "fpr" { print $10; exit }')
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH MAINTAINER LC_ALL=C TZ=UTC
 unset GOFLAGS MAKEFLAGS GOAMD64 GOARM64
-# A signature must not be older than its key.
-signed_at=$(echo "$keys" | awk -F: -v t="$SOURCE_DATE_EPOCH" '$1 ~ /^(sec|ssb)$/ && $6 > t { t = $6 } END { print t }')
+# Sequoia, which apt uses on Debian 13, needs a self-signature without SHA-1 that is not younger than the signature.
+bindings=$(gpg --batch --export-options export-minimal --export "$KEY" | gpg --batch --with-colons --with-sig-list --show-keys)
+[ -z "$(echo "$bindings" | awk -F: '$1 == "sig" && $16 == 2')" ] ||
+	fail "$KEY has a self-signature with SHA-1, which Debian 13 rejects; renew it with sq cert lint --fix, or use another key"
+signed_at=$(echo "$bindings" | awk -F: -v t="$SOURCE_DATE_EPOCH" '$1 ~ /^(pub|sub|sig)$/ && $6 > t { t = $6 } END { print t }')
 sign() { gpg --quiet --local-user "$KEY" --digest-algo SHA256 --faked-system-time "$signed_at!" --armor "$@"; }
 
 work=$(mktemp -d)

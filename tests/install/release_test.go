@@ -27,11 +27,13 @@ func TestHostsRelease(t *testing.T) {
 	dir := t.TempDir()
 	env := []string{url, "dir=" + dir, "GNUPGHOME=" + dir + "/keys", "KEY=test@example.org", "MAINTAINER=Test <test@example.org>"}
 	onHost(t, `mkdir -m 700 "$GNUPGHOME"; trap 'gpgconf --kill all' EXIT
-		gpg -q --batch --passphrase '' --quick-generate-key "$MAINTAINER" rsa3072 sign never
+		gpg -q --batch --passphrase '' --faked-system-time 1700000000 --quick-generate-key "$MAINTAINER" rsa3072 sign never
+		renewed=$(date +%s); gpg -q --batch --quick-set-expire "$(gpg --with-colons -K | awk -F: '$1 == "fpr" { print $10 }')" 1y
 		git clone -q . "$dir/src"; cd "$dir"
 		make -s -C src release RELEASE="$dir/first"; (umask 077; TZ=Asia/Tokyo make -s -C src release RELEASE="$dir/served")
 		diff -r first served
 		cd served; gpg --verify SHA256SUMS.asc; sha256sum -c SHA256SUMS
+		test "$(gpg --status-fd 1 --verify SHA256SUMS.asc | awk '$2 == "VALIDSIG" { print $5 }')" -ge "$renewed"
 		tar -xzf archives/*-arm64.tar.gz -C ..; qemu-aarch64 ../classicha-*-arm64/heartbeatd --version
 		dpkg-deb -f apt/pool/drbdd_*_arm64.deb Maintainer | grep -F "$MAINTAINER"`, env...)
 
