@@ -98,7 +98,7 @@ func Rules(q *config.QuorumLines) cluster.Quorum {
 
 // Start adds the settings in force and the persisted vote to the core's configuration, and starts the client.
 func (t *Tiebreaker) Start(core *cluster.Config) error {
-	t.generation, t.host = core.Generation, core.Host
+	t.generation, t.host, t.keys = core.Generation, core.Host, core.Keys
 	if was := Rules(&t.settings); !was.SameLines(core.Quorum) {
 		next := core.Quorum
 		core.Quorum, core.NextQuorum = was, &next
@@ -117,7 +117,6 @@ func (t *Tiebreaker) Start(core *cluster.Config) error {
 			core.Quorum.Mind = vote
 		}
 	}
-	t.keys = core.Keys
 	err := t.apply()
 	core.Quorum.Unwritten = t.loadUnwritten()
 	return err
