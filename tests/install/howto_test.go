@@ -37,12 +37,14 @@ type recipe struct {
 }
 
 const (
-	prepared = "install#Set up ssh#Install the fence agent"
-	database = "postgresql#Prepare the database#Create the cluster"
-	store    = "snapshots#Set up the store"
+	prepared    = "install#Set up ssh#Install the fence agent"
+	database    = "postgresql#Prepare the database#Create the cluster"
+	witnessStep = "witness#Use a third host"
+	store       = "snapshots#Set up the store"
 )
 
 var (
+	withWitness    = machines.SiteOptions{Witness: true}
 	containerParts = []string{prepared, "containers#Install the engine", "test/containers#Image", "containers#Prepare the project#Create the cluster",
 		"test/containers#Failover", "containers#Change the project"}
 	guestParts = []string{prepared, "virtual-machines#Create the cluster", "test/virtual-machines#Before", "virtual-machines#Add the guest",
@@ -50,8 +52,8 @@ var (
 )
 
 var recipes = []recipe{
-	{page: "postgresql", parts: []string{prepared, "postgresql", "test/postgresql"}},
-	{page: "runbook", parts: []string{prepared, "install#Open the firewall", database, "witness#Use a third host", "own-service", "operate", "../recovery/runbook"},
+	{page: "postgresql", parts: []string{prepared, "postgresql", "test/postgresql"}, site: withWitness},
+	{page: "runbook", parts: []string{prepared, "install#Open the firewall", database, witnessStep, "own-service", "operate", "../recovery/runbook"},
 		site: machines.SiteOptions{Witness: true, SpareDisks: true}, before: causeFault, afterwards: dataHasSurvived},
 	{page: "monitoring", parts: []string{prepared, database + "#Test a switchover", "test/monitoring#Load", "monitoring", "test/monitoring#Find a missing file"},
 		surroundings: webhook},
@@ -60,9 +62,9 @@ var recipes = []recipe{
 		before: restoreEarlierDay, afterwards: earlierDayIsRestored},
 	{page: "bucket-witness", parts: []string{prepared, database + "#Test a switchover", "witness#Use a bucket", "test/bucket"},
 		surroundings: func(f *fresh) { f.AddObjectStore() }, afterwards: bucketKeyIsTested},
-	{page: "mariadb", parts: []string{prepared, "mariadb", "test/mariadb"}},
+	{page: "mariadb", parts: []string{prepared, "mariadb", "test/mariadb"}, site: withWitness},
 	{page: "web-application", parts: []string{prepared, "web-application#Install the application#Create the cluster", "test/web-application#Surroundings",
-		"web-application#Test it#Change one part#Add a part, and renew the certificate#Keep a cron job", "test/web-application#Failover"}},
+		"web-application#Test it#Change one part#Add a part, and renew the certificate#Keep a cron job", "test/web-application#Failover"}, site: withWitness},
 	{page: "cyrus", parts: []string{prepared, "mariadb#Create the cluster", "cyrus", "test/cyrus"}, site: machines.SiteOptions{SpareDisks: true}},
 	{page: "containers", parts: containerParts},
 	{page: "virtual-machines", parts: guestParts, surroundings: libvirtHosts},
@@ -98,7 +100,11 @@ func TestRecipes(t *testing.T) {
 	for _, r := range recipes {
 		t.Run(r.page, func(t *testing.T) {
 			needSystemd(t)
-			r.run(t, readParts(t, r.parts...))
+			blocks := readParts(t, r.parts...)
+			if r.site.Witness && !slices.Contains(r.parts, witnessStep) { // The page links to that step.
+				blocks = slices.Insert(blocks, slices.IndexFunc(blocks, asksForPasswords)+1, readParts(t, witnessStep)...)
+			}
+			r.run(t, blocks)
 		})
 	}
 }
@@ -236,6 +242,19 @@ func installedBy(blocks []manual.Block) (packages []string) {
 	return slices.DeleteFunc(packages, func(word string) bool { return strings.HasPrefix(word, "-") })
 }
 
+func asksForPasswords(b manual.Block) bool {
+	return strings.Contains(b.Text(), "--fence=") && !strings.Contains(b.Text(), "password=")
+}
+
+// atTerminal types the passwords of the BMCs into hb init, and agrees to its files and its plan.
+func atTerminal(b manual.Block) manual.Block {
+	const typist = `hb() { printf 'bmc-secret\nbmc-secret\ny\ny\n' | SHELL=/bin/bash script -qec "$(printf '%q ' hb "$@")" /dev/null | tr -d '\r'; return "${PIPESTATUS[1]}"; }`
+	if asksForPasswords(b) {
+		b.Lines = append([]string{typist}, b.Lines...)
+	}
+	return b
+}
+
 // do runs the commands of a block on one machine, or waits until the machine has logged its lines.
 func (f *fresh) do(b manual.Block, name string, since time.Time) {
 	if b.Kind == "log" {
@@ -251,7 +270,7 @@ func (f *fresh) do(b manual.Block, name string, since time.Time) {
 		return
 	}
 	began := time.Now()
-	printed, err := b.Run(blockLimit, func(args ...string) (string, int) {
+	printed, err := atTerminal(b).Run(blockLimit, func(args ...string) (string, int) {
 		return f.Run(blockLimit, name, append([]string{"bash"}, args...)...)
 	})
 	if err != nil {

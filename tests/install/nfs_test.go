@@ -35,7 +35,7 @@ func (g *guests) do(b manual.Block) {
 	}
 	g.each(b.Nodes, func(name string) error {
 		began := time.Now()
-		printed, err := b.Run(guestLimit, func(args ...string) (string, int) {
+		printed, err := atTerminal(b).Run(guestLimit, func(args ...string) (string, int) {
 			if b.Watch {
 				time.Sleep(5 * time.Second) // Faster polling would starve the machine.
 			}
