@@ -6,13 +6,13 @@ groups:
         expr: heartbeat_problem{severity="CRITICAL"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.kind }} {{ $labels.subject }} on {{ $labels.node }}; run hb_mon on {{ $labels.instance }}"
+          summary: "{{ $labels.kind }} {{ $labels.subject }} on {{ $labels.node }}; run hb mon on {{ $labels.instance }}"
       - alert: ClusterWarning
         expr: heartbeat_problem{severity="WARNING", kind!="maintenance"} == 1
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.kind }} {{ $labels.subject }} on {{ $labels.node }}; run hb_mon on {{ $labels.instance }}"
+          summary: "{{ $labels.kind }} {{ $labels.subject }} on {{ $labels.node }}; run hb mon on {{ $labels.instance }}"
       - alert: ClusterInMaintenance
         expr: heartbeat_problem{kind="maintenance"} == 1
         for: 4h
@@ -36,7 +36,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has no quorum, so failover is blocked; run hb_mon there for the reason"
+          summary: "{{ $labels.instance }} has no quorum, so failover is blocked; run hb mon there for the reason"
       - alert: ClusterWitnessDown
         expr: heartbeat_witness_up == 0
         for: 10m
@@ -47,24 +47,24 @@ groups:
         expr: ha_cluster_pacemaker_resources{status="failed"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.resource }} of group {{ $labels.group }} has failed; run hb_mon for the reason"
+          summary: "{{ $labels.resource }} of group {{ $labels.group }} has failed; run hb mon for the reason"
       - alert: ClusterResourceFails
         expr: ha_cluster_pacemaker_fail_count > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.resource }} failed {{ $value }} times on {{ $labels.node }}; fix the cause, then run hb_cleanup"
+          summary: "{{ $labels.resource }} failed {{ $value }} times on {{ $labels.node }}; fix the cause, then run hb cleanup"
       - alert: ClusterLinkDown
         expr: ha_cluster_corosync_ring_errors > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} links of {{ $labels.instance }} are dead or FAULTY; run hb_link to list them"
+          summary: "{{ $value }} links of {{ $labels.instance }} are dead or FAULTY; run hb link to list them"
       - alert: ClusterFencingUnproven
         expr: time() - heartbeat_stonith_proven_timestamp_seconds > 7 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.device }} for {{ $labels.node }} has had no successful call for a week; run hb_check --fence on {{ $labels.instance }}"
+          summary: "{{ $labels.device }} for {{ $labels.node }} has had no successful call for a week; run hb check --fence on {{ $labels.instance }}"
       - alert: ClusterFilesDiffer
         expr: heartbeat_config_drift == 1
         for: 10m

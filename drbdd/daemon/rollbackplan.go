@@ -38,7 +38,7 @@ func parseRollback(q control.Request) (rollbackOrder, error) {
 
 // refusal says why the resource's state does not allow the rollback.
 func (o rollbackOrder) refusal(w replica.View) error {
-	const stop = "is Primary; stop the resource's group there first (hb_maint on, then ResourceManager givegroup), or run drbdadm secondary"
+	const stop = "is Primary; stop the resource's group first with hb stop GROUP, or run drbdadm secondary there"
 	switch {
 	case w.Role == wire.Primary:
 		return errors.New("this node " + stop)

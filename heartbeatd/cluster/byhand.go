@@ -63,7 +63,7 @@ func (n *Node) byHand(ev ByHand) {
 	case n.life.Stopping():
 		answer(HandRefused, "heartbeat is shutting down and is stopping all groups")
 	case ev.Kind == Acquire && w == model.Theirs:
-		answer(HandRefused, "group "+name+" is owned by "+owner+": to switch it over, run hb_takeover on this node or hb_standby on the owner")
+		answer(HandRefused, "group "+name+" is owned by "+owner+": to switch it over, run hb takeover on this node or hb standby on the owner")
 	case within && (w == model.Unsettled || n.groups.AllRun(ev.Groups)):
 		answer(HandDone, "") // what has to be done is being done, or is done
 	case w == model.Unsettled || !n.groups.JobsAllow(ev.Groups...) && !within:

@@ -41,11 +41,11 @@ func (n *Node) CheckMove(ev MoveGroup) error {
 	case ev.Here && n.groups.Here[ev.Group].State == model.GroupFailed && w != model.Theirs:
 		return nil // The start is tried again.
 	case w == model.Unsettled:
-		return fmt.Errorf("group %s has no settled owner now; try again when hb_mon shows it as running", g.Label())
+		return fmt.Errorf("group %s has no settled owner now; try again when hb mon shows it as running", g.Label())
 	case ev.Here && w == model.Ours:
 		return fmt.Errorf("group %s is already on this node", g.Label())
 	case !ev.Here && w == model.Theirs:
-		return fmt.Errorf("group %s is on %s, not on this node; hb_takeover brings it here", g.Label(), owner)
+		return fmt.Errorf("group %s is on %s, not on this node; hb takeover brings it here", g.Label(), owner)
 	}
 	return n.policy.CheckMove(ev.Group, ev.Here, n.roster.ByName[owner])
 }

@@ -46,7 +46,7 @@ func (n *Node) dispatch(p *roster.Peer, m *message.Message) {
 	case "hb_takeover":
 		if p == n.roster.Self {
 			n.takeLeft()
-			n.failover.EndWait("hb_takeover")
+			n.failover.EndWait("hb takeover")
 		}
 		n.policy.TakeoverRequest(p, m)
 	case "shutdone":

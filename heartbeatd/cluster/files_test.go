@@ -46,7 +46,7 @@ func TestFileDrift(t *testing.T) {
 		h.run("wait 90s; shows 2 drift; shows drift file=/etc/app/007")
 		for node, peer := range map[string]string{"node1": "node2", "node2": "node1"} {
 			text := "files are not the same on " + node + " and " + peer +
-				`: /etc/app/007 (contents), "/etc/app/new\n" (only on node2); run ha_propagate on the node that has the correct files`
+				`: /etc/app/007 (contents), "/etc/app/new\n" (only on node2); run hb apply on the node that has the correct files`
 			h.wantTroubles(node, "config_drift: "+text)
 			h.run("logged 1 %s WARN %q", node, text)
 		}
@@ -106,7 +106,7 @@ func TestLinkThatDanglesOnOneNode(t *testing.T) {
 	h.run("wait 30s")
 	for node, peer := range map[string]string{"node1": "node2", "node2": "node1"} {
 		h.wantTroubles(node, "config_drift: files are not the same on "+node+" and "+peer+": /etc/app/000 (a link to a file that is missing on node2); "+
-			"list the link's target under same or per_node in haext.cf, and run ha_propagate on the node that has the correct files")
+			"list the link's target under same or per_node in haext.cf, and run hb apply on the node that has the correct files")
 	}
 }
 

@@ -93,7 +93,7 @@ func (n *Node) maintain(ev Maintain) {
 
 func (n *Node) beginMaintenance() {
 	n.reminder.Start(n.clock.Now)
-	n.log.Warnf("%s: heartbeat does not start, stop, monitor or take over anything on this node until you run \"hb_maint off\"", n.roster.MaintenanceText(n.roster.Self))
+	n.log.Warnf("%s: heartbeat does not start, stop, monitor or take over anything on this node until you run \"hb maint off\"", n.roster.MaintenanceText(n.roster.Self))
 	n.failover.CancelAllFences()
 	n.ipfail.Cancel()
 	n.policy.BeginMaintenance()
@@ -150,7 +150,7 @@ func (n *Node) viewMaintenance(v *View) {
 			continue
 		}
 		v.Nodes[i].Maintenance = (*Maintenance)(&m)
-		text := n.roster.MaintenanceText(p) + ": heartbeat manages no resources there until you run \"hb_maint off\" on that node"
+		text := n.roster.MaintenanceText(p) + ": heartbeat manages no resources there until you run \"hb maint off\" on that node"
 		if m.Left {
 			text = "heartbeat was stopped on " + p.Name + " in maintenance mode: there is no failover of its services" + v.advice(p)
 		}
@@ -261,7 +261,7 @@ func (n *Node) takeLeft() {
 		if !p.Unmanaged() || p.Status != model.StatusDead || n.life.InMaintenance() {
 			continue
 		}
-		n.log.Warnf("hb_takeover: taking over the groups that were left running on %s", p.Name)
+		n.log.Warnf("hb takeover: taking over the groups that were left running on %s", p.Name)
 		p.Report.Maintenance = maintenance.Mode{}
 		n.rememberLeft()
 		n.failover.PeerDied(p)

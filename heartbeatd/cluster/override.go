@@ -40,6 +40,7 @@ func (v *View) advice(p *roster.Peer) string {
 	}
 	ways := "start " + p.Name + " or reconnect it, or make sure that it is powered off and "
 	commands := `"` + strings.Join(o.Commands, `" and then "`) + `"`
+	commands = strings.ReplaceAll(commands, "hb_takeover", "hb takeover") // Commands keeps the name that programs match.
 	if o.DataLoss.Answer == arbiter.NoLoss {
 		return ways + "run " + commands + ", which loses no data"
 	}

@@ -117,7 +117,7 @@ func (n *Node) viewFailover(v *View) {
 	case why == "":
 	case perGroup && k.SplitClasses(p) != model.HoldNone:
 		v.addTrouble(Trouble{Node: n.cfg.Node, Kind: "per_group_ending", Subject: p.Name, Text: "failover per-group is still in effect although " + why +
-			": bring the groups of each preferred node together with hb_standby or hb_takeover"})
+			": bring the groups of each preferred node together with hb standby or hb takeover"})
 	case !perGroup && n.cfg.PerGroup:
 		v.addTrouble(Trouble{Node: n.cfg.Node, Kind: "per_group_not_enforced", Subject: p.Name, Text: "failover per-group is not enforced: " + why})
 	}

@@ -42,8 +42,8 @@ func TestCriticalProblemSurvivesTheLimitOfAMessage(t *testing.T) {
 // A text that is too long for a message loses its middle, not the remedy at its end.
 func TestLongTroubleKeepsItsRemedy(t *testing.T) {
 	reason := strings.Repeat("Syntax error ", 30)
-	got := troublesOnPeer(t, cluster.Trouble{Text: "group a has left node1: " + reason + "(hb_cleanup forgets that)"}, cluster.Trouble{Text: reason})
-	if len(got) != 2 || !strings.HasPrefix(got[0].Text, "group a has left node1: Syntax") || !strings.HasSuffix(got[0].Text, "... (hb_cleanup forgets that)") {
+	got := troublesOnPeer(t, cluster.Trouble{Text: "group a has left node1: " + reason + "(hb cleanup forgets that)"}, cluster.Trouble{Text: reason})
+	if len(got) != 2 || !strings.HasPrefix(got[0].Text, "group a has left node1: Syntax") || !strings.HasSuffix(got[0].Text, "... (hb cleanup forgets that)") {
 		t.Fatalf("%+v", got)
 	}
 	if !strings.HasSuffix(got[1].Text, "...") {

@@ -90,10 +90,10 @@ func (n *Node) viewQuorum(v *View) {
 			}
 		case n.roster.Recent(n.votes.Of(o).LastStatus): // Declaring it off would make a second owner.
 			add(critical("takeover_blocked", o.Name, "%s is running but receives no heartbeats from %s: failover is blocked", o.Name, n.cfg.Node).
-				advise("check the firewall and the links, and see hb_mon and the log on " + o.Name))
+				advise("check the firewall and the links, and see hb mon and the log on " + o.Name))
 		case n.storage.PeerConnected():
 			add(critical("takeover_blocked", o.Name, "the drbdd of %s is connected, but its heartbeats do not arrive: failover is blocked", o.Name).
-				advise("check the firewall and the links, and see hb_mon on that node"))
+				advise("check the firewall and the links, and see hb mon on that node"))
 		default:
 			add(critical("takeover_blocked", o.Name, "%s, so there is no failover", n.votes.WhyWaiting(o)).advise(v.advice(o)))
 		}

@@ -224,7 +224,7 @@ func (n *Node) fromScript(frame []byte) {
 		m.Del(f)
 	}
 	if m.Get("t") == "hb_takeover" && n.life.Stopping() {
-		n.log.Warnf("hb_takeover ignored: this node is shutting down")
+		n.log.Warnf("hb takeover ignored: this node is shutting down")
 		return
 	}
 	if m.Get("t") == "ask_resources" && m.Get("info") == "me" && !n.policy.MayAsk() {

@@ -125,9 +125,9 @@ func (n *Node) warn(v *View) {
 		for i := range p.Links {
 			if l := &p.Links[i]; l.Health.Faulty() {
 				text := fmt.Sprintf("link %s to node %s is FAULTY: it went down %d times", l.Name, p.Name, l.Health.Stats().Downs)
-				v.warn(Trouble{Kind: KindLinkFaulty, Subject: p.Name + " " + l.Name, Text: text}.advise(`after the repair, run "hb_link reset"`))
+				v.warn(Trouble{Kind: KindLinkFaulty, Subject: p.Name + " " + l.Name, Text: text}.advise(`after the repair, run "hb link reset"`))
 			} else if l.Up && p.Alive() && l.Health.Lossy() {
-				add("link_lossy", p.Name+" "+l.Name, "link %s loses packets from %s to %s (see hb_link)", l.Name, p.Name, n.cfg.Node)
+				add("link_lossy", p.Name+" "+l.Name, "link %s loses packets from %s to %s (see hb link)", l.Name, p.Name, n.cfg.Node)
 			}
 		}
 		if p.FencePending() {

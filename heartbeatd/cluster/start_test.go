@@ -55,7 +55,7 @@ func TestReasonsOfTheStartGate(t *testing.T) {
 		"the peer has shut down":   {2, func(_ *Node, p *roster.Peer) { p.Apply(member.ShutdownDone) }, "", "not yet agreed"},
 		"withdrawn":                {2, func(n *Node, _ *roster.Peer) { n.life.Withdrawn = "a clone" }, notstarted.NameConflict, "a clone"},
 		"shutdown":                 {2, func(n *Node, _ *roster.Peer) { n.life.Phase = lifecycle.Releasing }, notstarted.Shutdown, "is stopping"},
-		"maintenance":              {2, func(n *Node, _ *roster.Peer) { n.life.Maintenance.Since = t0 }, notstarted.Maintenance, "hb_maint off"},
+		"maintenance":              {2, func(n *Node, _ *roster.Peer) { n.life.Maintenance.Since = t0 }, notstarted.Maintenance, "hb maint off"},
 		"joining":                  {2, func(n *Node, _ *roster.Peer) { n.life.Joined = false }, notstarted.Joining, "initdead"},
 		"placement":                {3, func(n *Node, _ *roster.Peer) { n.cfg.Groups[1].Only = true }, notstarted.Placement, "prefer"},
 		"no majority":              {3, func(n *Node, _ *roster.Peer) { n.cfg.Quorum.Policy = quorum.Stop }, notstarted.Quorum, "majority"},

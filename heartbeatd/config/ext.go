@@ -91,7 +91,7 @@ var ExtDirectives = []Directive{
 	{Name: "hold_clients", Once: true, Syntax: "no|yes", Default: "no", Doc: "in a switchover, new TCP connections to a virtual IP wait until the service is ready"},
 	{Name: "emergency", Once: true, Syntax: "reboot|exit|log", Default: "reboot", Doc: "what to do when a resource cannot be stopped, or a failfast program ends"},
 	{Name: "metrics", Once: true, Own: true, Whole: true, Syntax: "ADDRESS:PORT", Doc: "address and port on which Prometheus metrics are served"},
-	{Name: "drill", Whole: true, Own: true, Syntax: "GROUP|all OPTION=VALUE...", Doc: "test after changes or on a schedule that the standby can start a group, as hb_drill --standby does"},
+	{Name: "drill", Whole: true, Own: true, Syntax: "GROUP|all OPTION=VALUE...", Doc: "test after changes or on a schedule that the standby can start a group, as hb drill --standby does"},
 	{Name: "backup", Whole: true, Syntax: "GROUP every=TIME [timeout=TIME] /PROGRAM [ARGUMENT...]", Doc: "run a backup program on a snapshot of the group's mirror, on one node"},
 	{Name: "failover", Once: true, Own: true, Syntax: "per-node|per-group", Default: "per-node", Doc: "with two nodes: whether all groups of a preferred node move together, or each group on its own"},
 	{Name: "failback_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "with auto_failback on: how long a node must be active before its groups fail back; their DRBD disks must also be UpToDate"},
@@ -110,7 +110,7 @@ var ExtDirectives = []Directive{
 	// Shared compares only a part of these lines.
 	{Name: "announce", Whole: true, Own: true, Syntax: "ADDRESS route|dns|/PROGRAM ...", Doc: "make the traffic for an address follow its group through a route, a DNS record or a program"},
 	// Older releases refuse the next three, so they are not part of Shared: a rolling upgrade would show a difference.
-	{Name: "same", Whole: true, Own: true, Syntax: "PATH...", Doc: "warn when these files or directories differ between the nodes, and copy them with ha_propagate"},
+	{Name: "same", Whole: true, Own: true, Syntax: "PATH...", Doc: "warn when these files or directories differ between the nodes, and copy them with hb apply"},
 	{Name: "per_node", Whole: true, Own: true, Syntax: "PATH...", Doc: "never compare or copy these files or directories"},
 	{Name: "group", Whole: true, Own: true, Syntax: "NAME KEY", Doc: "give a name to the group whose first resource is KEY"},
 }

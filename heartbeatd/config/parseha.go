@@ -48,7 +48,7 @@ func plainName(name string) string {
 
 // MissingHA is the finding for an ha.cf that cannot be read.
 func MissingHA(name string, err error) Findings {
-	return missingFile(StageLines, "config", name, err, "create the file with hb_init, or copy it from the peer")
+	return missingFile(StageLines, "config", name, err, "create the file with hb init, or copy it from the peer")
 }
 
 // missingFile refuses the start; kind is the original's word for the file.

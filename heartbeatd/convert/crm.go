@@ -115,9 +115,9 @@ func (in *intake) stateOfNode(name string, attributes Settings) {
 		switch {
 		case withoutEffect.has(a.Name, a.Value):
 		case a.Name == "standby":
-			in.leave(a.At.Line, "node "+name+" standby", "the node will run services, because standby is not a configuration setting; run hb_standby and then \"hb_maint on\" on that node")
+			in.leave(a.At.Line, "node "+name+" standby", "the node will run services, because standby is not a configuration setting; run hb standby and then \"hb maint on\" on that node")
 		case a.Name == "maintenance":
-			in.leave(a.At.Line, "node "+name+" maintenance", "the node will manage its services, because maintenance mode is not a configuration setting; run \"hb_maint on\" on that node")
+			in.leave(a.At.Line, "node "+name+" maintenance", "the node will manage its services, because maintenance mode is not a configuration setting; run \"hb maint on\" on that node")
 		default:
 			in.leave(a.At.Line, "node "+name+" "+plain(a.Name), "nodes have no attributes, so no rule or agent can read it")
 		}

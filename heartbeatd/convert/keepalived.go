@@ -69,7 +69,7 @@ func (k *keepalived) read(in intake, lines []filetext.Line) {
 	for _, name := range names {
 		l := newKeepLines(name, from, k.options, in.leave)
 		if l.read(lines, 0); l.budget < 0 {
-			in.leave(len(lines), "definitions", "they expand to more lines than hb_convert reads, so the rest is ignored; convert the file in parts")
+			in.leave(len(lines), "definitions", "they expand to more lines than hb convert reads, so the rest is ignored; convert the file in parts")
 		}
 		m := &vrrpMachine{intake: in, name: name, byAddress: map[string]*vrrpInstance{}, checks: map[string]Operation{}, tracked: map[string][]tracked{}, weights: map[string]weighting{}}
 		all := blocks(l.out)

@@ -255,7 +255,7 @@ func (k *keepLines) includes(text string, num, depth int) bool {
 	}
 	pattern = strings.Trim(pattern, `" `)
 	if k.include == nil {
-		k.left(num, text, "the included file is not read; pass it to hb_convert too")
+		k.left(num, text, "the included file is not read; pass it to hb convert too")
 		return true
 	}
 	files, err := k.include(k.from, pattern)

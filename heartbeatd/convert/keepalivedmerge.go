@@ -46,7 +46,7 @@ func (k *keepalived) merge(c *Cluster) {
 	k.oneSidedUnicast(c)
 	c.failbackNote = "the preferred node preempts in keepalived"
 	if slices.ContainsFunc(k.machines, func(m *vrrpMachine) bool { return len(m.checks) > 0 }) {
-		c.failbackNote += "; unlike in keepalived, a group that left after a failed check does not return as soon as the check passes; use hb_standby"
+		c.failbackNote += "; unlike in keepalived, a group that left after a failed check does not return as soon as the check passes; use hb standby"
 	}
 }
 

@@ -102,7 +102,7 @@ func (w *writer) links() (out []line) {
 // guess is a medium that somebody has to correct.
 func (w *writer) guess() line {
 	w.leave(Place{len(w.c.Sources), 0}, "the interfaces",
-		"the heartbeat links in ha.cf are a guess; correct them, or run hb_convert on a node and pass its corosync.conf too")
+		"the heartbeat links in ha.cf are a guess; correct them, or run hb convert on a node and pass its corosync.conf too")
 	return line{text: "bcast eth0", note: "a guess", what: "bcast"}
 }
 

@@ -32,7 +32,7 @@ func (w *writer) properties() {
 		case name == "stop-all-resources":
 			w.leave(s.At, s.Name, "heartbeatd starts all groups, although the input keeps them stopped")
 		case name == "maintenance-mode":
-			w.leave(s.At, s.Name, "the cluster will manage its services, because maintenance mode is not a configuration setting; run \"hb_maint on\" on each node")
+			w.leave(s.At, s.Name, "the cluster will manage its services, because maintenance mode is not a configuration setting; run \"hb maint on\" on each node")
 		default:
 			w.leave(s.At, "cluster property "+plain(s.Name), "it has no equivalent, so the result ignores it")
 		}

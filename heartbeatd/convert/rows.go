@@ -207,7 +207,7 @@ func (w *writer) scores() {
 		if r := w.named[l.Resource].row; r.likes == nil {
 			add(r, l)
 		} else {
-			w.leave(l.At, l.What, "a manual move left this constraint behind, and the result ignores it; use hb_standby for a switchover")
+			w.leave(l.At, l.What, "a manual move left this constraint behind, and the result ignores it; use hb standby for a switchover")
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestResourceManagerAsksTheDaemon(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
-	if code, out := a.manage("takegroup", "Rsc::b"); code != 1 || !strings.Contains(out, "group Rsc::b is owned by node2: to switch it over, run hb_takeover") {
+	if code, out := a.manage("takegroup", "Rsc::b"); code != 1 || !strings.Contains(out, "group Rsc::b is owned by node2: to switch it over, run hb takeover") {
 		t.Errorf("takegroup of the other's group: exit %d, %q", code, out)
 	}
 	if a.runs("b") {

@@ -40,7 +40,7 @@ func (d *Daemon) checkRequire(next *config.Ext) error {
 		if len(missing) == 0 {
 			return nil
 		}
-		return fmt.Errorf("%s: encrypt require: support for encryption has not been announced by %s; use encrypt yes until hb_mon shows encrypted heartbeats and no warning",
+		return fmt.Errorf("%s: encrypt require: support for encryption has not been announced by %s; use encrypt yes until hb mon shows encrypted heartbeats and no warning",
 			next.EncryptPos(), strings.Join(missing, " and "))
 	}
 }

@@ -127,7 +127,7 @@ func TestCommandRefusals(t *testing.T) {
 	n.want(exitUsage, "Usage: heartbeat", "-r", "-R")
 	n.want(0, "3.0.6 (node: 958e11be8686759f1b99204c17812f2c2633b169)\n", "-V")
 	n.want(0, "keepalive                1000ms ", "-D")
-	n.want(0, "run one of the commands, such as hb_mon", "--help")
+	n.want(0, "run one of the commands, such as hb status", "--help")
 	n.want(0, "To operate a cluster, run hb", "--help")
 	good, _ := os.ReadFile(n.paths.Conf + "/ha.cf")
 

@@ -158,7 +158,7 @@ var helpText = `Usage: heartbeatd [-f] [-d] [-l] [-M] [-v]     run the daemon
        heartbeatd -D [-W] | -V | --version     print the defaults; the compatible Heartbeat version; both versions
        heartbeatd --witness [[ADDRESS:]PORT]   run a witness (tie-breaker) for two-node clusters
        heartbeatd --install | --uninstall      install or remove this program with its links, scripts and units
-       heartbeatd COMMAND [ARGUMENT...]        run one of the commands, such as hb_mon
+       heartbeatd COMMAND [ARGUMENT...]        run one of the commands, such as hb status
 
 ` + Options.Help(17) + `
 The configuration is in /etc/ha.d: ha.cf, haresources, authkeys, and haext.cf if it exists.

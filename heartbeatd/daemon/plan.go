@@ -70,7 +70,7 @@ func (d *Daemon) planChange(next *config.Config, source *configSource, from stri
 	if d.losesWitness(next) {
 		remedy := "check its address, and give it the new key first"
 		if next.Ext.Quorum.HasBucket() {
-			remedy = "hb_check shows the cause"
+			remedy = "hb check shows the cause"
 		}
 		model.Faults = append(model.Faults, plan.Fault{ID: "witness", Text: "the witness " + next.Ext.Quorum.Witness +
 			" does not answer with the new files, so there would be no failover; " + remedy})

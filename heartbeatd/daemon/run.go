@@ -216,7 +216,7 @@ func requestReload(p Paths, stderr io.Writer) (reached bool, refusal error) {
 		return true, err
 	}
 	if reply.Restarts && viewErr == nil && before.CommUp && !awaitRejoin(p, before) {
-		_, _ = fmt.Fprintf(stderr, "WARN: heartbeat has accepted the reload, but has not restarted and rejoined the cluster within %v; check hb_mon before the next step\n", rejoinLimit)
+		_, _ = fmt.Fprintf(stderr, "WARN: heartbeat has accepted the reload, but has not restarted and rejoined the cluster within %v; check hb mon before the next step\n", rejoinLimit)
 	}
 	return true, nil
 }

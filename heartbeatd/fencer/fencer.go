@@ -120,5 +120,5 @@ func (f *Fencer) uncovered() {
 }
 
 func noDevice(node string) string {
-	return fmt.Sprintf("No STONITH device is known to fence %s: if that node fails, there will be no failover. Run hb_check for details", node)
+	return fmt.Sprintf("No STONITH device is known to fence %s: if that node fails, there will be no failover. Run hb check for details", node)
 }

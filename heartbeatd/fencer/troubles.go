@@ -36,9 +36,9 @@ func (f *Fencer) whyNot(node string, devices []fence.Device) string {
 	for _, d := range devices {
 		switch _, doubt := f.members.Targets(d); {
 		case doubt == fence.Ask:
-			return d.Type + " has not listed its plugs; run hb_check --fence"
+			return d.Type + " has not listed its plugs; run hb check --fence"
 		case doubt == fence.Unusable:
-			return d.Type + " is not usable as configured; run hb_check"
+			return d.Type + " is not usable as configured; run hb check"
 		case d.Listed:
 			return fmt.Sprintf("%s lists no plug named %s; write pcmk_host_map", d.Type, node)
 		case d.Passive():
@@ -85,18 +85,18 @@ func (f *Fencer) Troubles() (list []cluster.Trouble) {
 		switch {
 		case d.State == cluster.FenceProven, fence.Device{Type: d.Type}.Person(): // Nothing can prove an operator.
 		case d.Discredited:
-			remedy := "check its address and plug, then run hb_check --fence"
+			remedy := "check its address and plug, then run hb check --fence"
 			if !d.Off {
-				remedy = "repair it, then run hb_cleanup"
+				remedy = "repair it, then run hb cleanup"
 			}
 			addDevice("fence_device_failed", subject, "FAILED and is not used", d.Reason, remedy)
 			list[len(list)-1].Critical = true
 		case d.State == cluster.FenceFailed:
-			addDevice("fence_device_failed", subject, "FAILED", d.Reason, "run hb_check --fence")
+			addDevice("fence_device_failed", subject, "FAILED", d.Reason, "run hb check --fence")
 		case d.Reason != "":
-			addDevice("fence_device_unproven", subject, "unproven", d.Reason, "run hb_check --fence")
+			addDevice("fence_device_unproven", subject, "unproven", d.Reason, "run hb check --fence")
 		default:
-			addDevice("fence_device_unproven", subject, "is unproven", d.Reason, "run hb_check --fence")
+			addDevice("fence_device_unproven", subject, "is unproven", d.Reason, "run hb check --fence")
 		}
 	}
 	return list

@@ -18,7 +18,7 @@ var Table = []metrics.Family{
 	{Name: "ha_cluster_corosync_quorum_votes", Type: "gauge", Help: "votes by type: expected_votes, highest_expected, total_votes (present now), quorum (more than half); the witness has one vote", Labels: []string{"type"}},
 	{Name: "heartbeat_up", Type: "gauge", Help: "1 if heartbeatd is running"},
 	{Name: "heartbeat_info", Type: "gauge", Help: "always 1; the labels give the version and the generation", Labels: []string{"version", "generation"}},
-	{Name: "heartbeat_health", Type: "gauge", Help: "1 if the cluster has this severity, which is the first word of hb_mon", Labels: []string{"severity"}},
+	{Name: "heartbeat_health", Type: "gauge", Help: "1 if the cluster has this severity, which is the first word of hb mon", Labels: []string{"severity"}},
 	{Name: "heartbeat_problem", Type: "gauge", Help: "1 if the cluster has this problem; hb_mon(8) lists the kinds", Labels: []string{"severity", "kind", "subject", "node"}},
 	{Name: "heartbeat_link_late_seconds", Type: "histogram", Help: "delay of heartbeats beyond the keepalive interval", Labels: []string{"node", "link"}},
 	{Name: "heartbeat_link_lost_total", Type: "counter", Help: "number of packets from a node that were lost on this link", Labels: []string{"node", "link"}},

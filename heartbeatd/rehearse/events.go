@@ -257,7 +257,7 @@ func (m *machine) happens(e Event) {
 		w.tell(nil, false, "heartbeat is stopped on %s; %s", m.name, m.ran())
 		m.event(cluster.Stop{})
 	case "standby":
-		w.tell(nil, false, "hb_standby %s on %s; %s", e.class, m.name, m.ran())
+		w.tell(nil, false, "hb standby %s on %s; %s", e.class, m.name, m.ran())
 		m.event(cluster.Standby{Class: e.class})
 	}
 }

@@ -67,7 +67,7 @@ func unevenUcast(here, there []byte, us, host string) []Item {
 	if len(a) == len(b) || len(a) == 0 || len(b) == 0 { // If one node has none, the lines are compared and copied.
 		return nil
 	}
-	return []Item{{Path: config.HACfName, Text: fmt.Sprintf("has ucast lines for %s on %s, but for %s on %s; ha_propagate does not copy ucast lines, so edit them on each node",
+	return []Item{{Path: config.HACfName, Text: fmt.Sprintf("has ucast lines for %s on %s, but for %s on %s; these lines are not copied, so edit them on each node",
 		strings.Join(a, " and "), us, strings.Join(b, " and "), host)}}
 }
 

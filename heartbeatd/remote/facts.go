@@ -23,6 +23,11 @@ type Facts struct {
 	Ahead [2]time.Duration
 }
 
+// HasHeartbeatd is false for a node with Heartbeat 3.0.6, or with neither program.
+func (f *Facts) HasHeartbeatd() bool {
+	return f.Version != "" && !strings.HasPrefix(f.Version, "Heartbeat ")
+}
+
 // Script is what stands behind the name of a resource.
 type Script struct {
 	Name string

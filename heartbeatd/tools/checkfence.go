@@ -122,18 +122,18 @@ func fenceFindings(ha *config.HA, devices []cluster.FenceDevice, asked bool) (fs
 		}
 		switch person := (fence.Device{Type: d.Type}).Person(); {
 		case d.Discredited:
-			f.Level, f.Remedy = config.Fail, "repair the device, and test it while its node runs no services; then run \"hb_cleanup\""
+			f.Level, f.Remedy = config.Fail, "repair the device, and test it while its node runs no services; then run \"hb cleanup\""
 			if d.Off {
-				f.Remedy = "correct the address or plug in ha.cf, or switch the plug on; then run \"hb_check --fence\" again while " + d.For + " is running"
+				f.Remedy = "correct the address or plug in ha.cf, or switch the plug on; then run \"hb check --fence\" again while " + d.For + " is running"
 			}
 			f.Text += " does not work: " + d.Reason
 		case d.State == cluster.FenceFailed:
-			f.Level, f.Remedy = config.Fail, "correct the device's line in ha.cf or repair the device; then run \"hb_check --fence\" again"
+			f.Level, f.Remedy = config.Fail, "correct the device's line in ha.cf or repair the device; then run \"hb check --fence\" again"
 			f.Text += " does not work: " + d.Reason
 		case d.State == cluster.FenceUnproven && !d.At.IsZero():
-			f.Level, f.Remedy = config.Warn, "test the device while its node runs no services; then run \"hb_cleanup\""
+			f.Level, f.Remedy = config.Warn, "test the device while its node runs no services; then run \"hb cleanup\""
 			if d.Off {
-				f.Remedy = "correct the address or plug, or power the node on; then run \"hb_check --fence\" again"
+				f.Remedy = "correct the address or plug, or power the node on; then run \"hb check --fence\" again"
 			}
 			f.Text += " cannot be trusted: " + d.Reason
 		case !asked:

@@ -75,6 +75,6 @@ func withTimeout(limit time.Duration, what string, check func() config.Findings)
 	case found := <-result:
 		return found
 	case <-time.After(limit):
-		return pairFinding(config.Warn, "storage", fmt.Sprintf("%s did not finish within %s", what, limit), "run hb_mon -1 to see whether a disk or a file system hangs")
+		return pairFinding(config.Warn, "storage", fmt.Sprintf("%s did not finish within %s", what, limit), "run hb mon -1 to see whether a disk or a file system hangs")
 	}
 }

@@ -60,7 +60,7 @@ func Peers(dir string, hosts []string, ask, person bool) Finder {
 			there.Files = services.Shared(there.Files)
 			fs = append(fs, pairFindings(c, here, there, h, found)...)
 			fs = append(fs, ownerFindings(ctx, c, dir, shell, h, there.Name)...)
-			fs = append(fs, serviceFileFindings(ctx, shell, services, h)...)
+			fs = append(fs, serviceFileFindings(ctx, shell, services, there, h)...)
 		}
 		return fs
 	}
@@ -156,13 +156,28 @@ func fileFindings(here, there *remote.Facts, host, name string) (fs config.Findi
 		default:
 			text = d.Name + " differs: " + firstChange(d.Changes, here.Name, name)
 		}
-		remedy := "run ha_propagate " + host + " if this node has the correct files; otherwise run ha_propagate on " + name
+		remedy := copyRemedy(there, host)
 		if !d.Mended() {
 			remedy = "copy the file to the node that lacks it, or remove it"
 		}
 		fs = append(fs, pairFinding(level, "files", text, remedy)...)
 	}
 	return fs
+}
+
+// copyCommand returns the command that copies this node's files to host. hb apply needs heartbeatd on all nodes.
+func copyCommand(there *remote.Facts, host string, options ...string) string {
+	if !there.HasHeartbeatd() {
+		return strings.Join(slices.Concat([]string{"ha_propagate"}, options, []string{host}), " ")
+	}
+	return strings.Join(append([]string{"hb apply"}, options...), " ")
+}
+
+func copyRemedy(there *remote.Facts, host string) string {
+	if !there.HasHeartbeatd() {
+		return "run " + copyCommand(there, host) + " if this node has the correct files; otherwise copy them from " + host
+	}
+	return "run hb apply on the node that has the correct files"
 }
 
 // firstChange tells the first difference, and how many lines follow it.
@@ -259,7 +274,7 @@ func unprovenFrom(there *remote.Facts, name string) (fs config.Findings) {
 	}
 	for _, d := range v.FenceDevices {
 		if d.State == cluster.FenceUnproven && d.At.IsZero() && !(fence.Device{Type: d.Type}).Person() {
-			fs = append(fs, pairFinding(config.Warn, "fencing", fmt.Sprintf("%s has never been tested successfully from %s", d.Name(), name), "run hb_check --fence on "+name)...)
+			fs = append(fs, pairFinding(config.Warn, "fencing", fmt.Sprintf("%s has never been tested successfully from %s", d.Name(), name), "run hb check --fence on "+name)...)
 		}
 	}
 	return fs

@@ -71,13 +71,13 @@ func TestCheckPeerFindings(t *testing.T) {
 OK files ha.cf agrees on serv-a and serv-b
 OK files 1 file of the services is the same on serv-b
 FAIL files haresources differs: serv-b has "serv-a 10.0.0.3 websrv", but serv-a has "serv-a 10.0.0.3 webserver"
--> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
+-> run hb apply on the node that has the correct files
 FAIL files authkeys has different keys on serv-b: the nodes reject each other's messages
--> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
+-> run hb apply on the node that has the correct files
 WARN files serv-b has no haext.cf
--> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
+-> run hb apply on the node that has the correct files
 WARN files /etc/ha.d/resource.d/webserver has different contents
--> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
+-> run hb apply on the node that has the correct files
 FAIL nodes off: ssh cannot connect (ssh: connect to host off port 22: No route to host); check that the node is up and that sshd is running on it
 WARN serv-b:authkeys:2 crc does not authenticate messages, it only detects damaged packets: any host on the network can join the cluster
 -> use sha1 with a secret, unless the links are private
@@ -125,7 +125,7 @@ func TestCheckPeerWithoutOurs(t *testing.T) {
 	if want := `OK files ha.cf, haresources, authkeys agree on serv-a and serv-b
 OK files 1 file of the services is the same on serv-b
 WARN files /etc/ha.d/resource.d/webserver is missing on serv-b
--> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
+-> run ha_propagate serv-b if this node has the correct files; otherwise copy them from serv-b
 FAIL scripts serv-b has no script or service named webserver, so a failover to it would fail
 -> install the service on that node, or copy /etc/ha.d/resource.d/webserver
 `; got != want {

@@ -14,7 +14,7 @@ import (
 const mostServiceFindings = 20
 
 // serviceFileFindings compares the files of the services with those on host, as ha_propagate -n does.
-func serviceFileFindings(ctx context.Context, shell *remote.Shell, services *remote.Services, host string) (fs config.Findings) {
+func serviceFileFindings(ctx context.Context, shell *remote.Shell, services *remote.Services, there *remote.Facts, host string) (fs config.Findings) {
 	add := func(level config.Level, text, remedy string) {
 		fs = append(fs, pairFinding(level, "files", text, remedy)...)
 	}
@@ -23,12 +23,12 @@ func serviceFileFindings(ctx context.Context, shell *remote.Shell, services *rem
 		add(config.Fail, err.Error(), "")
 		return fs
 	}
-	remedy := "run ha_propagate " + host + " if this node has the correct files; otherwise run ha_propagate on " + host
+	remedy := copyRemedy(there, host)
 	for _, item := range plan.Changes[:min(len(plan.Changes), mostServiceFindings)] {
 		add(config.Warn, item.Path+" "+item.Text, remedy)
 	}
 	if more := len(plan.Changes) - mostServiceFindings; more > 0 {
-		add(config.Warn, wording.Count(more, "more file differs", "more files differ")+" on "+host, "ha_propagate -n "+host+" lists them")
+		add(config.Warn, wording.Count(more, "more file differs", "more files differ")+" on "+host, copyCommand(there, host, "-n")+" lists them")
 	}
 	for _, item := range plan.Skipped {
 		add(config.Warn, item.Path+" "+item.Text, item.Remedy)

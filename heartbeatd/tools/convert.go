@@ -110,7 +110,7 @@ const mostSource = 16 << 20
 // readSources reads the files; - is standard input.
 func readSources(names []string, stdin io.Reader) (sources []convert.Source, err error) {
 	if len(names) == 0 {
-		return nil, errors.New("no input file was given; use - for standard input, as in: crm configure show | hb_convert -")
+		return nil, errors.New("no input file was given; use - for standard input, as in: crm configure show | hb convert -")
 	}
 	for _, name := range names {
 		s := convert.Source{Name: name}
@@ -185,7 +185,7 @@ func writeNew(dir string, files []convert.File, stdout io.Writer) error {
 		names = append(names, f.Name)
 	}
 	names[0] = filepath.Join(dir, names[0])
-	_, _ = fmt.Fprintf(stdout, "%s: written\nnext: hb_keygen -o %s; hb_check -C %s\n", strings.Join(names, "  "), filepath.Join(dir, config.AuthkeysName), dir)
+	_, _ = fmt.Fprintf(stdout, "%s: written\nnext: hb_keygen -o %s; hb check -C %s\n", strings.Join(names, "  "), filepath.Join(dir, config.AuthkeysName), dir)
 	return nil
 }
 

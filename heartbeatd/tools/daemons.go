@@ -87,7 +87,7 @@ func (c *restartCache) get(socket string) []pendingRestart {
 func restartLines(list []pendingRestart, v cluster.View, width int) (lines []screen.Line) {
 	for _, r := range withRemedies(list, v) {
 		// Monitoring scripts take the word "standby" in this text for a problem, so it names the equivalent command.
-		remedy := strings.Replace(r.Remedy, running.Switchover, "run hb_takeover on the peer", 1)
+		remedy := strings.Replace(r.Remedy, running.Switchover, "run hb takeover on the peer", 1)
 		lines = append(lines, nil)
 		for _, part := range fold("Restart pending: "+r.text(v.Node)+"; "+remedy, width) {
 			lines = append(lines, screen.Text(part, screen.Cyan))

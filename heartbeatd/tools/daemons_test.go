@@ -103,7 +103,7 @@ func TestStatusNamesPendingRestart(t *testing.T) {
 func TestOnlyANodeWithGroupsIsToldToSwitchOver(t *testing.T) {
 	for holds, want := range map[string]bool{"none": false, "all": true, "": true} {
 		got := withRemedies([]pendingRestart{{Daemon: "heartbeatd"}}, cluster.View{Holds: holds, Stable: true})[0].Remedy
-		if strings.Contains(got, "hb_standby") != want {
+		if strings.Contains(got, "hb standby") != want {
 			t.Errorf("a node that holds %q is told: %s", holds, got)
 		}
 	}

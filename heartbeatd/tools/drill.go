@@ -153,7 +153,7 @@ func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int 
 		return drillNot
 	}
 	if !yes {
-		_, _ = fmt.Fprintln(stdout, "The checks found nothing that would prevent a switchover. Run hb_drill -y to perform it.")
+		_, _ = fmt.Fprintln(stdout, "The checks found nothing that would prevent a switchover. Run hb drill -y to perform it.")
 		return drillWell
 	}
 	return d.run(back)
@@ -180,7 +180,7 @@ func (d *drill) prepare(v cluster.View) bool {
 	d.group, d.moving = g.Label(), g
 	switch {
 	case g.Owner == v.Node:
-		return no("%s already runs on this node; run hb_drill on the standby, which then takes the group over", g.Label())
+		return no("%s already runs on this node; run hb drill on the standby, which then takes the group over", g.Label())
 	case g.State != "running":
 		return no("%s is not running: its state is %s", g.Label(), g.State)
 	}
@@ -241,12 +241,12 @@ func inTheWay(v cluster.View, g cluster.GroupView) (why []string) {
 		}
 		for _, l := range n.Links {
 			if l.Status != "up" || l.Faulty {
-				add("link %s to %s is down or FAULTY (see hb_link)", l.Name, n.Name)
+				add("link %s to %s is down or FAULTY (see hb link)", l.Name, n.Name)
 			}
 		}
 	}
 	if others != 1 {
-		add("this node has %d peers, but hb_drill needs a cluster of two nodes", others)
+		add("this node has %d peers, but hb drill needs a cluster of two nodes", others)
 	}
 	if !v.Stable {
 		add("a start, stop or switchover is in progress")
@@ -258,11 +258,11 @@ func inTheWay(v cluster.View, g cluster.GroupView) (why []string) {
 		}
 	}
 	for _, f := range v.Drift {
-		add("%s is not the same on %s (ha_propagate -n)", f.File, f.Node)
+		add("%s is not the same on %s (hb apply -n)", f.File, f.Node)
 	}
 	for _, f := range v.FenceDevices {
 		if f.State != cluster.FenceProven && !(fence.Device{Type: f.Type}).Person() {
-			add("STONITH device %s %s (hb_check --fence)", f.Name(), f.Text(v.Now))
+			add("STONITH device %s %s (hb check --fence)", f.Name(), f.Text(v.Now))
 		}
 	}
 	for _, t := range v.Troubles {
@@ -315,7 +315,7 @@ func (d *drill) home(why error) int {
 	}
 	d.ask = nil
 	if _, err := d.move(false); err != nil {
-		_, _ = fmt.Fprintf(d.stderr, "hb_drill: switching the group back failed too: %v; check hb_mon\n", err)
+		_, _ = fmt.Fprintf(d.stderr, "hb_drill: switching the group back failed too: %v; check hb mon\n", err)
 	} else {
 		_, _ = fmt.Fprintln(d.stderr, "hb_drill: the group was switched back")
 	}
@@ -374,7 +374,7 @@ func (d *drill) move(here bool) (away string, err error) {
 func (d *drill) pause() error {
 	select {
 	case <-d.ctx.Done():
-		return errors.New("interrupted during the switchover; heartbeat will complete it, see hb_mon")
+		return errors.New("interrupted during the switchover; heartbeat will complete it, see hb mon")
 	case <-time.After(100 * time.Millisecond):
 		return nil
 	}

@@ -36,19 +36,19 @@ func TestDrillLooksFirst(t *testing.T) {
 		code   int
 		want   string
 	}{
-		{func(*cluster.View) {}, "", 0, "serv-a -> serv-b: 10.0.0.1 web\nThe checks found nothing that would prevent a switchover. Run hb_drill -y to perform it.\n"},
+		{func(*cluster.View) {}, "", 0, "serv-a -> serv-b: 10.0.0.1 web\nThe checks found nothing that would prevent a switchover. Run hb drill -y to perform it.\n"},
 		{func(v *cluster.View) { v.Groups[0].Resources = []string{"web"} }, "--tcp 80", 1, "FAIL  --tcp=80: 10.0.0.1 has no virtual IP; use --tcp=HOST:80\n"},
 		{func(*cluster.View) {}, "mail", 1, "FAIL  unknown group \"mail\"; the groups are 10.0.0.1\n"},
 		{func(v *cluster.View) { v.Groups[0].State = "failed" }, "web", 1, "FAIL  10.0.0.1 is not running: its state is failed\n"},
-		{func(v *cluster.View) { v.Groups[0].Owner = "serv-b" }, "", 1, "FAIL  10.0.0.1 already runs on this node; run hb_drill on the standby, which then takes the group over\n"},
+		{func(v *cluster.View) { v.Groups[0].Owner = "serv-b" }, "", 1, "FAIL  10.0.0.1 already runs on this node; run hb drill on the standby, which then takes the group over\n"},
 		{func(v *cluster.View) { v.Groups[0].State = "failed" }, "10.0.0.1", 1, "FAIL  10.0.0.1 is not running: its state is failed\n"},
 		{func(v *cluster.View) {
 			v.Nodes[0].Links[0].Faulty = true
 			v.Drift = []cluster.DriftView{{File: "haresources", Node: "serv-a"}}
 			v.FenceDevices = []cluster.FenceDevice{{Type: "meatware", State: cluster.FenceUnproven}, {Type: "fence_x", For: "serv-a", State: cluster.FenceUnproven}}
 			v.Mirrors = []cluster.MirrorView{{Group: "10.0.0.1", Name: "r0", Connection: "SyncSource", Disk: "UpToDate", PeerDisk: "Inconsistent"}}
-		}, "", 1, "FAIL  link eth0 to serv-a is down or FAULTY (see hb_link)\nFAIL  mirror r0 of group 10.0.0.1: SyncSource, this disk UpToDate, the other Inconsistent\n" +
-			"FAIL  haresources is not the same on serv-a (ha_propagate -n)\nFAIL  STONITH device fence_x for serv-a unproven (hb_check --fence)\nserv-a -> serv-b: 10.0.0.1 web\n"},
+		}, "", 1, "FAIL  link eth0 to serv-a is down or FAULTY (see hb link)\nFAIL  mirror r0 of group 10.0.0.1: SyncSource, this disk UpToDate, the other Inconsistent\n" +
+			"FAIL  haresources is not the same on serv-a (hb apply -n)\nFAIL  STONITH device fence_x for serv-a unproven (hb check --fence)\nserv-a -> serv-b: 10.0.0.1 web\n"},
 	} {
 		v := well()
 		c.change(&v)

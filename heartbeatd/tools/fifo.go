@@ -64,7 +64,7 @@ func writeMessage(f *os.File, m *message.Message) error {
 	f.SetWriteDeadline(time.Now().Add(fifoTimeout)) // fails for a regular file, which needs none
 	_, err := f.Write(frame)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return fmt.Errorf("heartbeat is not reading %s and may be hung; check hb_mon", f.Name())
+		return fmt.Errorf("heartbeat is not reading %s and may be hung; check hb mon", f.Name())
 	}
 	return err
 }

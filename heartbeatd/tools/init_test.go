@@ -90,7 +90,7 @@ func TestInitJoin(t *testing.T) {
 	if err := os.Remove(etc("serv-b", "ha.d", "ha.cf")); err != nil {
 		t.Fatal(err)
 	}
-	join(1, "hb_init: serv-b has no configuration yet; run hb_init there first, or run it here without --join\n")
+	join(1, "hb_init: serv-b has no configuration yet; run hb init there first, or run it here without --join\n")
 }
 
 // terminal is a terminal, and the side at which a person sits.

@@ -40,7 +40,7 @@ func linkCommand(socket string, words []string, stdout, stderr io.Writer) int {
 	ctx := context.Background()
 	switch {
 	case len(words) > 0 && words[0] != "reset":
-		_, _ = fmt.Fprintf(stderr, "hb_link: unexpected argument %q; use hb_link or hb_link reset\n", words[0])
+		_, _ = fmt.Fprintf(stderr, "hb_link: unexpected argument %q; use hb link or hb link reset\n", words[0])
 		return askUsage
 	case len(words) > 2:
 		_, _ = fmt.Fprintf(stderr, "hb_link: unexpected argument %q; name one link, or none for all\n", words[2])

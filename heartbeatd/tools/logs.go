@@ -88,7 +88,7 @@ func (l *Logs) Usual(ha *config.HA) error {
 		there = open // who is not root gets the story of the rest
 	}
 	if len(there) == 0 {
-		return errors.New("no log found: ha.cf names no existing logfile, and syslog has no file in /var/log; try: journalctl -o short-iso | hb_timeline -")
+		return errors.New("no log found: ha.cf names no existing logfile, and syslog has no file in /var/log; try: journalctl -o short-iso | hb timeline -")
 	}
 	return l.Files(there, nil)
 }

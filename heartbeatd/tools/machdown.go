@@ -16,6 +16,6 @@ func MachDown(args []string, stdout, stderr io.Writer) int {
 		return 0
 	}
 	_, _ = fmt.Fprintf(stdout, "mach_down: heartbeat takes over the resources of a dead node automatically, so nothing is done for %q. "+
-		"To take over now, run %shb_takeover.\n", strings.ToLower(args[0]), scriptDir)
+		"To take over now, run hb takeover.\n", strings.ToLower(args[0]))
 	return 0
 }

@@ -46,7 +46,7 @@ func maintCommand(socket string, words []string, stdout, stderr io.Writer) int {
 	case words[0] == "off":
 		_, _ = fmt.Fprintf(stderr, "hb_maint: unexpected argument %q; \"off\" takes no reason\n", words[1])
 	default:
-		_, _ = fmt.Fprintf(stderr, "hb_maint: unknown argument %q; use hb_maint on [REASON] or hb_maint off\n", words[0])
+		_, _ = fmt.Fprintf(stderr, "hb_maint: unknown argument %q; use hb maint on [REASON] or hb maint off\n", words[0])
 	}
 	return askUsage
 }
@@ -67,11 +67,11 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 		_, _ = fmt.Fprintf(stderr, "hb_maint: %s\n", done.Refused)
 		return maintNot
 	case done.Busy:
-		_, _ = fmt.Fprintln(stderr, "hb_maint: heartbeat is starting or stopping resources; try again when hb_mon shows that it has finished")
+		_, _ = fmt.Fprintln(stderr, "hb_maint: heartbeat is starting or stopping resources; try again when hb mon shows that it has finished")
 		return maintNot
 	case on && done.Unconfirmed:
 		_, _ = fmt.Fprintln(stderr, "hb_maint: this node is in maintenance, but the other nodes have not confirmed it: if heartbeat is stopped now, "+
-			"no_quorum stops the services too; check the links with hb_mon, then repeat hb_maint on")
+			"no_quorum stops the services too; check the links with hb mon, then repeat hb maint on")
 		return maintNot
 	case !on && !done.Changed:
 		_, _ = fmt.Fprintln(stdout, "this node is not in maintenance")
@@ -83,7 +83,7 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 		}
 		return maintDone
 	}
-	_, _ = fmt.Fprintln(stdout, "this node is in maintenance: heartbeat manages no resources here until you run \"hb_maint off\"")
+	_, _ = fmt.Fprintln(stdout, "this node is in maintenance: heartbeat manages no resources here until you run \"hb maint off\"")
 	for _, n := range done.Unaware {
 		_, _ = fmt.Fprintf(stdout, "%s does not support maintenance mode (Heartbeat 3.0.6, or an earlier heartbeatd): hb_standby on that node has no effect, and if heartbeat is stopped here, "+
 			"the services stop too and %s takes them over\n", n, n)
@@ -122,7 +122,7 @@ func showMaintenance(socket string, stdout, stderr io.Writer) int {
 // refusedByMaintenance says why a hand-over comes to nothing; "": nothing is in its way, as far as known.
 func refusedByMaintenance(v *cluster.View) string {
 	if v.Maintenance {
-		return v.Node + " is in maintenance: it neither releases nor takes over groups; run \"hb_maint off\" to end maintenance mode"
+		return v.Node + " is in maintenance: it neither releases nor takes over groups; run \"hb maint off\" to end maintenance mode"
 	}
 	others, away := 0, ""
 	for _, n := range v.Nodes {
@@ -134,7 +134,7 @@ func refusedByMaintenance(v *cluster.View) string {
 		}
 	}
 	if others == 1 && away != "" {
-		return away + " is in maintenance: it neither releases nor takes over groups; run \"hb_maint off\" on that node to end maintenance mode"
+		return away + " is in maintenance: it neither releases nor takes over groups; run \"hb maint off\" on that node to end maintenance mode"
 	}
 	return ""
 }

@@ -49,7 +49,7 @@ func TestHbMaint(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = srv.Close() }()
-	const on = "this node is in maintenance: heartbeat manages no resources here until you run \"hb_maint off\"\n"
+	const on = "this node is in maintenance: heartbeat manages no resources here until you run \"hb maint off\"\n"
 	serving := cluster.View{Node: "serv-a", Nodes: []cluster.NodeView{{Name: "serv-a"}, {Name: "serv-b"}}}
 	both := cluster.View{Node: "serv-a", Maintenance: true, Nodes: []cluster.NodeView{
 		{Name: "serv-a", Maintenance: &cluster.Maintenance{Since: since, Reason: "new disks"}},
@@ -64,15 +64,15 @@ func TestHbMaint(t *testing.T) {
 		{"on new disks", serving, 0, on, ""},
 		{"on slow", serving, 0, on, ""},
 		{"on unheard", serving, 1, "", "hb_maint: this node is in maintenance, but the other nodes have not confirmed it: if heartbeat is stopped now, " +
-			"no_quorum stops the services too; check the links with hb_mon, then repeat hb_maint on\n"},
+			"no_quorum stops the services too; check the links with hb mon, then repeat hb maint on\n"},
 		{"on soon", serving, 0, on, ""},
 		{"on old", serving, 0, on + "serv-b does not support maintenance mode (Heartbeat 3.0.6, or an earlier heartbeatd): hb_standby on that node has no effect, and if heartbeat is stopped here, the services stop too and serv-b takes them over\n", ""},
-		{"on never", serving, 1, "", "hb_maint: heartbeat is starting or stopping resources; try again when hb_mon shows that it has finished\n"},
+		{"on never", serving, 1, "", "hb_maint: heartbeat is starting or stopping resources; try again when hb mon shows that it has finished\n"},
 		{"on stopping", serving, 1, "", "hb_maint: heartbeat is stopping\n"},
 		{"on as somebody", serving, 3, "", "hb_maint: only root may run this command\n"},
 		{"off", serving, 0, "this node is not in maintenance\n", ""},
 		{"off now", serving, 2, "", "hb_maint: unexpected argument \"now\"; \"off\" takes no reason\n"},
-		{"yes", serving, 2, "", "hb_maint: unknown argument \"yes\"; use hb_maint on [REASON] or hb_maint off\n"},
+		{"yes", serving, 2, "", "hb_maint: unknown argument \"yes\"; use hb maint on [REASON] or hb maint off\n"},
 		{"-x", serving, 2, "", "hb_maint: invalid option -- 'x'\nTry 'hb_maint --help'.\n"},
 		{"-h", serving, 0, maintUsageText, ""},
 		{"", serving, 0, "no node is in maintenance\n", ""},

@@ -67,7 +67,7 @@ func HbRa(args []string, dir string, stdout, stderr io.Writer) int {
 	case words[0] == "managed" && len(words) == 2:
 		return raManaged(dir, stdout, stderr)
 	}
-	return p.Refuse("use hb_ra list, hb_ra info NAME or hb_ra managed")
+	return p.Refuse("use hb ra list, hb ra info NAME or hb ra managed")
 }
 
 // agents finds all that this machine has of a class, by name.
@@ -153,7 +153,7 @@ func raInfo(dir, name string, stdout, stderr io.Writer) int {
 		}
 	}
 	if len(found) == 0 {
-		_, _ = fmt.Fprintf(stderr, "hb_ra: %q was not found on this machine; \"hb_ra list\" shows what is available\n", name)
+		_, _ = fmt.Fprintf(stderr, "hb_ra: %q was not found on this machine; \"hb ra list\" shows what is available\n", name)
 		return raNone
 	}
 	for _, a := range found {
@@ -231,7 +231,7 @@ func ocfParameters(a agent) ([]string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, a.path, "meta-data")
-	cmd.Env = append(os.Environ(), "OCF_ROOT=/usr/lib/ocf", "OCF_RESOURCE_INSTANCE=hb_ra")
+	cmd.Env = append(os.Environ(), "OCF_ROOT=/usr/lib/ocf", "OCF_RESOURCE_INSTANCE=hb ra")
 	cmd.WaitDelay = time.Second
 	out, err := cmd.Output()
 	var m struct {

@@ -36,5 +36,5 @@ func TestUcastLinesAreNotCalledEqual(t *testing.T) {
 	propagate(t, etc, 0, agree, "-n")
 	write(t, etc("serv-b", "ha.d", "ha.cf"), pairHA+"ucast eth9 127.0.0.2\n")
 	const uneven = "has ucast lines for lo on serv-a, but for eth9 and lo on serv-b"
-	propagate(t, etc, 0, "serv-b  ha.cf  "+uneven+"; ha_propagate does not copy ucast lines, so edit them on each node\n"+agree, "-n")
+	propagate(t, etc, 0, "serv-b  ha.cf  "+uneven+"; these lines are not copied, so edit them on each node\n"+agree, "-n")
 }

@@ -103,7 +103,7 @@ func (s switchover) unfitTarget(v *cluster.View, g cluster.GroupView) (why strin
 // one, and a request has an effect even if no other node is active.
 func refusedByState(v *cluster.View, toThisNode bool) string {
 	peers := slices.DeleteFunc(slices.Clone(v.Nodes), func(n cluster.NodeView) bool { return n.Type == "ping" || n.Name == v.Node })
-	const later = "; try again when hb_mon shows that it has finished"
+	const later = "; try again when hb mon shows that it has finished"
 	switch {
 	case v.Shutdown:
 		return "heartbeat is stopping on " + v.Node

@@ -28,7 +28,7 @@ func moveGroup(request switchover, word string, stdout, stderr io.Writer) int {
 	defer cancel()
 	v, err := ctl.View(ctx, config.ControlSocket)
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
-		return fail(stderr, command, errors.New("heartbeat does not answer on this node; it may be hung, see hb_mon on the peer"))
+		return fail(stderr, command, errors.New("heartbeat does not answer on this node; it may be hung, see hb mon on the peer"))
 	}
 	group := 0
 	if err == nil {

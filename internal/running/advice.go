@@ -16,7 +16,7 @@ type Restart struct {
 }
 
 // Switchover is the step of the advice that moves the groups to the peer.
-const Switchover = "run hb_standby"
+const Switchover = "run hb standby"
 
 // Advice says how to restart the daemon without harm. The table in docs/reference/packages.md must agree with it.
 func (r Restart) Advice() string {

@@ -22,7 +22,7 @@ func TestAdviceFitsTheDaemonAndTheKernel(t *testing.T) {
 		{"drbdd", "", "0.2.0", "", false, true, true},
 	} {
 		got := Restart{Daemon: c.daemon, Running: c.running, Installed: c.installed, Kernel: c.kernel, Idle: c.idle}.Advice()
-		if strings.Contains(got, "hb_standby") != c.switchover || strings.Contains(got, "Secondary") != c.secondary {
+		if strings.Contains(got, "hb standby") != c.switchover || strings.Contains(got, "Secondary") != c.secondary {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}

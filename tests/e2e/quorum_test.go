@@ -178,7 +178,7 @@ func TestWitness(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := testkit.Wait(15*time.Second, "hb_mon says what to type", func() bool {
-		return strings.Contains(q.Node("node1").Run("hb_mon", "-s").Out, `run "hb_takeover --off node2"`)
+		return strings.Contains(q.Node("node1").Run("hb_mon", "-s").Out, `run "hb takeover --off node2"`)
 	}); err != nil {
 		t.Fatal(err)
 	}

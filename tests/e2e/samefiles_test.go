@@ -46,7 +46,7 @@ func TestFilesOfServicesDiffer(t *testing.T) {
 	must(t, p.A, "cd /etc/ha.d && echo 'port 81' >app/app.conf && echo '# changed' >>resource.d/LabRsc")
 	must(t, p.B, "cd /etc/ha.d && echo '# changed' >>resource.d/Delay && : >'app/a b'")
 	for _, n := range p.Nodes {
-		summaryHas(p, n, "WARNING: ", ": /etc/ha.d/app/a b (only on node2), /etc/ha.d/app/app.conf (contents), /etc/ha.d/resource.d/LabRsc (contents); run ha_propagate")
+		summaryHas(p, n, "WARNING: ", ": /etc/ha.d/app/a b (only on node2), /etc/ha.d/app/app.conf (contents), /etc/ha.d/resource.d/LabRsc (contents); run hb apply")
 	}
 	types(p, p.A, "ha_propagate -y", 0, `node2  /etc/ha.d/app/app.conf copied\n`)
 	for _, n := range p.Nodes {

@@ -11,7 +11,7 @@
   gather_facts: false
   tasks:
     - name: Wait until all nodes are active and all groups run
-      ansible.builtin.command: hb_mon -s
+      ansible.builtin.command: hb mon -s
       register: summary
       until: summary.rc == 0
       retries: 30

@@ -45,7 +45,7 @@ func (k *checker) storage() {
 			spec := r.Spec()
 			if spec.Unknown != "" && (spec.IsOCF() || spec.MountUnit != "") { // The arguments of a script have findings of their own.
 				s.warn(r.Pos, fmt.Sprintf("%s: cannot determine %s, so this resource is not checked", r.Raw, spec.Unknown),
-					"set it in haresources, the parameter file or the mount unit, and run hb_check as root")
+					"set it in haresources, the parameter file or the mount unit, and run hb check as root")
 				continue
 			}
 			switch {

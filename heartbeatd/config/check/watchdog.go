@@ -38,7 +38,7 @@ func (k *checker) watchdogTimeout() {
 	timeout, err := strconv.ParseUint(read("timeout"), 10, 32)
 	if err != nil || timeout == 0 {
 		k.warn(q.Pos, fmt.Sprintf("no_quorum stop: the timeout of the watchdog %s is unknown: %s does not report it", device, dir),
-			"name a real watchdog device in ha.cf; while heartbeat runs, hb_mon warns if the driver has refused its timeout")
+			"name a real watchdog device in ha.cf; while heartbeat runs, hb mon warns if the driver has refused its timeout")
 		return
 	}
 	// The timeout of a device that nobody has opened is only the driver's default.

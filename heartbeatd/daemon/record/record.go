@@ -118,7 +118,7 @@ func (k *Keeper) run() {
 
 func (k *Keeper) reportDropped() {
 	if n := k.dropped.Swap(0); n > 0 {
-		k.warn("the event record for hb_timeline and hb_sim --replay is missing up to %d lines, because the disk was too slow", n)
+		k.warn("the event record for hb timeline and hb sim --replay is missing up to %d lines, because the disk was too slow", n)
 	}
 }
 
@@ -152,7 +152,7 @@ func (k *Keeper) keep(l line) {
 	}
 	err := k.write(e)
 	if err != nil && !k.failing {
-		k.warn("the event record for hb_timeline and hb_sim --replay cannot be saved: %v", err)
+		k.warn("the event record for hb timeline and hb sim --replay cannot be saved: %v", err)
 	}
 	k.failing, k.torn = err != nil, err != nil
 }

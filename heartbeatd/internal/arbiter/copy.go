@@ -230,7 +230,7 @@ func (t *Tracking) Claims() bool {
 
 const (
 	forceRemedy      = `start PEER, or make sure that it is powered off and accept the loss of its last writes with "drbdadm primary --force RESOURCE"`
-	leaseRemedy      = `start PEER, or make sure that it is powered off and accept the loss of such writes with "hb_takeover --off PEER"`
+	leaseRemedy      = `start PEER, or make sure that it is powered off and accept the loss of such writes with "hb takeover --off PEER"`
 	attachRemedy     = `attach it, or accept the loss of its last writes with "drbdadm primary --force RESOURCE"`
 	attachHereRemedy = attachRemedy + " on PEER"
 	chooseRemedy     = `connect the mirror, or run "drbdadm primary --force RESOURCE" on the node whose data is to be kept`

@@ -62,7 +62,7 @@ func (v FailoverVerdict) Waits() bool { return v >= AwaitQuorum && v <= FenceFir
 
 // Decide returns the next step towards a failover. The reasons that end with a full stop are log lines of Heartbeat.
 func (f Failover) Decide() Decision[FailoverVerdict] {
-	const maintenance = `no failover from PEER: this node is in maintenance mode; run "hb_maint off" to end it`
+	const maintenance = `no failover from PEER: this node is in maintenance mode; run "hb maint off" to end it`
 	switch needsVote := f.Enforced && f.Witness && !f.MayTakeOver(); {
 	case needsVote && (f.Goodbye || f.Fence == Fenced):
 		return because(AwaitQuorum, noQuorum)
@@ -83,7 +83,7 @@ func (f Failover) Decide() Decision[FailoverVerdict] {
 	case f.Awaited:
 		return because(AwaitPeer, "")
 	case f.Unmanaged:
-		return because(LeaveUnmanaged, `heartbeat was stopped on PEER in maintenance mode: there is no failover of its services; start heartbeat there, or see "hb status" for the risk of taking them over with "hb_takeover"`)
+		return because(LeaveUnmanaged, `heartbeat was stopped on PEER in maintenance mode: there is no failover of its services; start heartbeat there, or see "hb status" for the risk of taking them over with "hb takeover"`)
 	}
 	return f.byProof()
 }

@@ -121,7 +121,7 @@ func TestPostgresData(t *testing.T) {
 	second := tree{pgConf: pgOnSrv, "/etc/postgresql/15/second/postgresql.conf": "DATA_DIRECTORY '/opt/second'"}
 	run(t, []scenario{
 		{"on the mirror", onMirror + "postgresql", tree{pgConf: pgOnSrv, "/srv/pg/pg_wal/": ""}, active, nil, nil},
-		{"standby", onMirror + "postgresql", tree{pgConf: pgOnSrv, "/srv/pg/pg_wal": "-> /stale"}, nil, nil, []string{"INFO run hb_check on the active node"}},
+		{"standby", onMirror + "postgresql", tree{pgConf: pgOnSrv, "/srv/pg/pg_wal": "-> /stale"}, nil, nil, []string{"INFO run hb check on the active node"}},
 		{"stock", onMirror + "postgresql", tree{pgConf: stock}, nil, nil, []string{"FAIL /var/lib/postgresql/15/main (data_directory in " + pgConf + "), which is not on the mirror"}},
 		{"link to the mirror", onMirror + "postgresql", tree{pgConf: stock, "/var/lib/postgresql": "-> ../../srv/pg"}, active, nil, nil},
 		{"link off the mirror", onMirror + "postgresql", tree{pgConf: pgOnSrv, "/srv/pg": "-> /opt/pg"}, active, nil, []string{"FAIL which leads to /opt/pg"}},

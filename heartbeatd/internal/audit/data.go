@@ -22,7 +22,7 @@ type location struct {
 	guide    string // the end of the remedy, if no setting names the directory
 }
 
-var errUnknownService = errors.New("hb_check cannot read the configuration of this service")
+var errUnknownService = errors.New("hb check cannot read the configuration of this service")
 
 // locations returns where a service keeps its data. With an error, the list is incomplete.
 func (a *audit) locations(s service) ([]location, error) {

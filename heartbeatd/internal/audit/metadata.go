@@ -41,7 +41,7 @@ func (a *audit) checkMetadata() {
 			case err != nil:
 				a.add(config.Info, m.by.Pos, rootHint(err), "cannot tell whether %s has DRBD metadata on %s: %v", area.Device, a.Name, wording.Pathless(err))
 			default:
-				a.add(config.Fail, m.by.Pos, "for a new mirror, run hb_init --apply or drbdadm create-md "+m.Name+"; if the disk was enlarged, run drbdadm up "+m.Name+" instead",
+				a.add(config.Fail, m.by.Pos, "for a new mirror, run hb init --apply or drbdadm create-md "+m.Name+"; if the disk was enlarged, run drbdadm up "+m.Name+" instead",
 					"%s "+NoMetadata+" on %s, so the resource %s cannot attach its disk", area.Device, a.Name, m.Name)
 			}
 		}
@@ -83,9 +83,9 @@ func readSuper(device, index string) (*metadata.Superblock, error) {
 func rootHint(err error) string {
 	switch {
 	case errors.Is(err, errNotMounted):
-		return "run hb_check on the active node"
+		return "run hb check on the active node"
 	case errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0:
-		return "run hb_check as root"
+		return "run hb check as root"
 	}
 	return ""
 }

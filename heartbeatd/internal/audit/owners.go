@@ -85,7 +85,7 @@ func (a *audit) compareGroupOwners(group int, nodes [2]Node) error {
 	}
 	for _, dir := range dirs {
 		if !slices.Contains(found["mounted"], dir) {
-			a.add(config.Info, ownersPos, "run hb_check --peer again while the group runs",
+			a.add(config.Info, ownersPos, "run hb check --peer again while the group runs",
 				"%s is mounted on neither %s nor %s, so the owners of its files were not compared", dir, nodes[0].Name, nodes[1].Name)
 		}
 	}

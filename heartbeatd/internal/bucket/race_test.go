@@ -164,7 +164,7 @@ func TestUnsafeStoreStaysRefusedUntilCleanup(t *testing.T) {
 	}
 
 	r.Set(nil) // The store wins its races for a while.
-	retest("run hb_cleanup")
+	retest("run hb cleanup")
 	if err := CheckInUse(t.Context(), &r.conf, dir); err == nil {
 		t.Error("the next check accepts the store")
 	}

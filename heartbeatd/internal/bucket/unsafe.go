@@ -30,7 +30,7 @@ func newUnsafe(b config.Bucket, cause error) *Unsafe {
 	return &Unsafe{unsafeVersion, b.Endpoint, time.Now().Truncate(time.Second), cause.Error()}
 }
 
-func (u *Unsafe) Error() string { return u.Cause + "; then run hb_cleanup on each node" }
+func (u *Unsafe) Error() string { return u.Cause + "; then run hb cleanup on each node" }
 
 // UnsafeFile is where a node persists the record.
 func UnsafeFile(stateDir string) durable.File {

@@ -90,7 +90,7 @@ func runStage(ctx context.Context, args []string) error {
 	case len(args) == 1 && args[0] == "agent" && os.Getppid() == 1:
 		return runAgent(ctx)
 	}
-	return errors.New(StageOption + " is internal; run hb_drill --standby")
+	return errors.New(StageOption + " is internal; run hb drill --standby")
 }
 
 func readJob() (job Job, err error) {

@@ -26,7 +26,7 @@ import (
 
 var options = getopt.Table{
 	{Letter: 'C', Name: "config", Value: "DIR", Help: "read the configuration from DIR"},
-	{Name: "replay", Value: "NUMBER", Help: "explain and simulate the event with this number in hb_timeline"},
+	{Name: "replay", Value: "NUMBER", Help: "explain and simulate the event with this number in hb timeline"},
 	{Letter: 'j', Name: "json", Help: "print one line of JSON"},
 	{Letter: 'h', Name: "help", Help: "show this help"},
 }
@@ -38,7 +38,7 @@ It starts, stops and changes nothing. Initially all nodes are up, and each group
 
   NODE dies|stops|boots|hangs|wakes   stops: heartbeat is stopped; hangs: the node is suspended until it wakes
   NODE unplugged                      the node loses power together with its fence device
-  NODE standby [local|foreign|all]    hb_standby is run on the node
+  NODE standby [local|foreign|all]    hb standby is run on the node
   RESOURCE fails|works [on NODE]      the resource keeps failing on that node until "works"
   LINK cut|restored                   LINK is a link in ha.cf, or "all links"
   LINK cut|restored on NODE           only the cable of that node

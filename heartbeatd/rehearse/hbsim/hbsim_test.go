@@ -112,7 +112,7 @@ func TestReplay(t *testing.T) {
 		{[]string{"serv-a", "dies"}, 0, "web start  (7.0 s when last measured)\n"},
 		{[]string{"--replay=1"}, 0, "both resources run on serv-b; the outage lasted 14.0 s\n"},
 		{[]string{"--replay=2"}, 2, "hb_sim: --replay 2: heartbeat is started on serv-b: this event cannot be simulated\n"},
-		{[]string{"--replay=3"}, 2, "hb_sim: --replay \"3\": no event has this number; use a number that hb_timeline shows on this machine\n"},
+		{[]string{"--replay=3"}, 2, "hb_sim: --replay \"3\": no event has this number; use a number that hb timeline shows on this machine\n"},
 		{[]string{"--replay=1", "serv-a", "dies"}, 2, "hb_sim: --replay 1 cannot be combined with an event; remove \"serv-a\"\n"},
 	} {
 		var out bytes.Buffer

@@ -17,7 +17,7 @@ func upTo(past []*timeline.Episode, number string) ([]*timeline.Episode, error) 
 	i := slices.IndexFunc(past, func(e *timeline.Episode) bool { return e.Number > 0 && strconv.Itoa(e.Number) == number })
 	switch {
 	case i < 0:
-		return nil, fmt.Errorf("--replay %q: no event has this number; use a number that hb_timeline shows on this machine", number)
+		return nil, fmt.Errorf("--replay %q: no event has this number; use a number that hb timeline shows on this machine", number)
 	case past[i].Event == "":
 		return nil, fmt.Errorf("--replay %s: %s: this event cannot be simulated", number, past[i].Cause)
 	}

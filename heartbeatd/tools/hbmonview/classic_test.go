@@ -63,7 +63,7 @@ func keepsOff() cluster.View {
 	v.Checks, v.Troubles = nil, nil
 	v.Maintenance, v.Nodes[0].Maintenance = true, &cluster.Maintenance{Since: now.Add(-3 * time.Hour), Reason: "new disks"}
 	v.Groups[1].Owner, v.Groups[1].State = "", "stopped"
-	v.Warnings = []string{"serv-a is in maintenance (new disks): heartbeat manages no resources there until you run \"hb_maint off\" on that node", "node serv-b is dead"}
+	v.Warnings = []string{"serv-a is in maintenance (new disks): heartbeat manages no resources there until you run \"hb maint off\" on that node", "node serv-b is dead"}
 	return v
 }
 

@@ -73,11 +73,11 @@ func (t *Tracker) obstacle(g int) string {
 	case t.cluster.Maintenance():
 		return "no failover in maintenance mode"
 	case l.delay() == 0 && len(l.monitors) > 0:
-		return "its monitor's action is not failover: run hb_standby"
+		return "its monitor's action is not failover: run hb standby"
 	case l.delay() == 0:
 		return `a failover needs "monitor all" in haext.cf`
 	case t.cluster.FailoverForbidden():
-		return `no failover with "emergency exit": run hb_standby`
+		return `no failover with "emergency exit": run hb standby`
 	}
 	if slices.ContainsFunc(t.cluster.Together(g), func(o int) bool { return slices.Contains(t.replication, o) }) || !t.cluster.PeerHasData(g) {
 		return "no failover: the peer's DRBD disk may not be up to date"
@@ -89,7 +89,7 @@ func (t *Tracker) obstacle(g int) string {
 		case t.better(node, g):
 			return ""
 		case !t.Known(node):
-			obstacle = "the peer does not report its carrier: check it, run hb_standby"
+			obstacle = "the peer does not report its carrier: check it, run hb standby"
 		}
 	}
 	return obstacle

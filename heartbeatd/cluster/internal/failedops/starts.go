@@ -34,7 +34,7 @@ func (r *Record) warnsOfStart(g int) bool {
 func (r *Record) StartTroubles() (list []model.Trouble) {
 	for g, f := range r.starts {
 		if r.warnsOfStart(g) {
-			list = append(list, r.NoFailover(KindLastStartFailed, g, f.Reason).Advise(problem.InBrackets, "fix that, then run hb_cleanup"))
+			list = append(list, r.NoFailover(KindLastStartFailed, g, f.Reason).Advise(problem.InBrackets, "fix that, then run hb cleanup"))
 		}
 	}
 	return list

@@ -49,7 +49,7 @@ func (r *Record) StopTroubles() (list []model.Trouble) {
 		if r.RunsAfterFailedStop(g) {
 			list = append(list, model.Trouble{Kind: KindLastStopFailed, Subject: f.Group,
 				Text: fmt.Sprintf("the last stop of group %s failed on %s, so a switchover may fail", r.Groups[g].Label(), r.Node()),
-			}.Advise(problem.InBrackets, "fix the cause, then run hb_cleanup"))
+			}.Advise(problem.InBrackets, "fix the cause, then run hb cleanup"))
 		}
 	}
 	return list
@@ -77,7 +77,7 @@ func (r *Record) Stops() (list []FailureView, troubles []model.Trouble) {
 			list = append(list, FailureView{Node: name, Group: key, Op: "stop"})
 			troubles = append(troubles, model.Trouble{Node: r.Node(), Kind: "group_may_still_run", Subject: key, Critical: true,
 				Text: fmt.Sprintf("group %s may still run on %s, where its stop failed", r.Groups[g].Label(), name),
-			}.Advise(problem.InBrackets, "stop it there or power that node off, then run hb_cleanup"))
+			}.Advise(problem.InBrackets, "stop it there or power that node off, then run hb cleanup"))
 		}
 	}
 	return list, troubles

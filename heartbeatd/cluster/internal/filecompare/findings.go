@@ -135,7 +135,7 @@ func (c *Comparer) trouble(node int, unknownOn string) model.Trouble {
 		names += fmt.Sprintf(" and %d more", more)
 	}
 	if unknownOn == "" {
-		const propagate = "run ha_propagate on the node that has the correct files" // The status offers "hb apply" instead.
+		const propagate = "run hb apply on the node that has the correct files"
 		t := model.Trouble{Node: name, Kind: KindDrift, Subject: "files", Text: fmt.Sprintf("files are not the same on %s and %s", c.Node(), name)}.Quote(": ", names)
 		if slices.ContainsFunc(list, func(x finding) bool { return x.onlyTarget }) {
 			t = t.Advise(problem.AfterSemicolon, "list the link's target under same or per_node in haext.cf")

@@ -63,7 +63,7 @@ func (t *Tracker) Failed(h *Health) {
 		return
 	}
 	minutes := int(FaultyTime.Minutes())
-	t.out.Logf(model.Warn, "Link %s:%s is FAULTY: it went down %d times in %d minutes. It stays in use, but its state changes are not logged until it has been up for %d minutes or you run \"hb_link reset\"",
+	t.out.Logf(model.Warn, "Link %s:%s is FAULTY: it went down %d times in %d minutes. It stays in use, but its state changes are not logged until it has been up for %d minutes or you run \"hb link reset\"",
 		h.node, h.link, FaultyDowns, minutes, minutes)
 	t.alert(h, true, "is faulty: it went down repeatedly")
 }
@@ -84,7 +84,7 @@ func (t *Tracker) Reset(link string) (faulty int) {
 		}
 		if h.Faulty() {
 			faulty++
-			t.reportHealthy(h, "hb_link reset")
+			t.reportHealthy(h, "hb link reset")
 		}
 		h.Reset()
 	}

@@ -34,6 +34,6 @@ func (r *Reminder) Next() time.Time { return r.at }
 func (r *Reminder) Timers(now time.Time, m Mode) {
 	if model.Due(now, r.at) {
 		r.Start(now)
-		r.log.Logf(model.Warn, "%s, for %s: run \"hb_maint off\" to end maintenance mode", m.Describe(r.node), now.Sub(m.Since).Round(time.Minute))
+		r.log.Logf(model.Warn, "%s, for %s: run \"hb maint off\" to end maintenance mode", m.Describe(r.node), now.Sub(m.Since).Round(time.Minute))
 	}
 }

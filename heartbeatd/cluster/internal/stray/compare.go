@@ -169,7 +169,7 @@ func (f *Finder) secondCopy() string {
 		for i, word := range group.Resources {
 			node := f.comparison.strays[digest(word)]
 			if node != "" && !slices.Contains(f.active, model.ResourceAt{Group: g, Resource: i}) {
-				return fmt.Sprintf("%s stays in maintenance mode: it would start %s, which is running on %s. Stop it on %s and try again; hb_standby then moves group %s",
+				return fmt.Sprintf("%s stays in maintenance mode: it would start %s, which is running on %s. Stop it on %s and try again; hb standby then moves group %s",
 					f.Node(), word, node, node, group.Label())
 			}
 		}

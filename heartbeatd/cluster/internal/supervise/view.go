@@ -134,7 +134,7 @@ func (s *Supervisor) trouble(i int) model.Trouble {
 	case m.State == monitor.Starting && s.failedElsewhere(i):
 		return trouble(KindFailed, "%s has failed on another node, and has not passed a check on %s yet", service, node)
 	case left && s.cluster.Stopped(g):
-		return trouble(KindBarred, "group %s has left %s, since %s failed there", label, node, name).Quote(": ", m.Reason).Advise(problem.InBrackets, "hb_cleanup forgets that")
+		return trouble(KindBarred, "group %s has left %s, since %s failed there", label, node, name).Quote(": ", m.Reason).Advise(problem.InBrackets, "hb cleanup forgets that")
 	case runs && overdue:
 		return trouble(KindUnknown, isUnknown, service, node).Quote(": ", cmp.Or(m.stall, "its check is overdue"))
 	case m.Warning != "":

@@ -70,7 +70,7 @@ func (n Node) follow(out io.Reader) (r drillstate.Result) {
 		}
 	}
 	if r.Outcome == "" {
-		r = drillstate.Result{Outcome: drillstate.NotRun, Reason: "hb_drill has ended without a result; see the log", Ended: time.Now()}
+		r = drillstate.Result{Outcome: drillstate.NotRun, Reason: "hb drill has ended without a result; see the log", Ended: time.Now()}
 	}
 	n.Log(string(r.Outcome) + ": " + r.Reason)
 	return r

@@ -122,7 +122,7 @@ func (w *Watchdog) trouble() problem.Trouble {
 			effect = "that node is reset if heartbeat stalls for so long"
 		}
 		text := fmt.Sprintf("no_quorum stop: %s on %s: %s", reason, node, effect)
-		return problem.Trouble{Kind: "watchdog_unguarded", Subject: node, Text: text}.Advise(problem.AfterSemicolon, "run hb_check for the fix")
+		return problem.Trouble{Kind: "watchdog_unguarded", Subject: node, Text: text}.Advise(problem.AfterSemicolon, "run hb check for the fix")
 	}
 	if info, err := w.feeder.Info(); err == nil && !info.Backstop && w.lastDrill(node).Failed() {
 		return problem.Trouble{Kind: "watchdog_drill_failed", Subject: node, Text: "the watchdog of " + node + " has failed its drill and has no backstop: " + effect}

@@ -56,7 +56,7 @@ func (m *machine) View(ctx context.Context) (v cluster.View, err error) {
 		return v, cmp.Or(err, software.Lacks(m.name))
 	}
 	if json.Unmarshal([]byte(out), &v) != nil || v.Node == "" {
-		return v, cmp.Or(err, fmt.Errorf("%s: hb_mon has printed no status", m.name))
+		return v, cmp.Or(err, fmt.Errorf("%s: hb mon has printed no status", m.name))
 	}
 	return v, nil
 }
@@ -102,7 +102,7 @@ func (m *machine) Obstacles(ctx context.Context) (found map[string]string, err e
 func (m *machine) Drill(ctx context.Context, group string) (r drillstate.Result, err error) {
 	out, err := m.call(ctx, request{function: "daemon.drill", args: []string{group}, limit: changeTime})
 	if err == nil && json.Unmarshal([]byte(out), &r) != nil {
-		err = fmt.Errorf("%s: hb_drill has printed no result: %s", m.name, out)
+		err = fmt.Errorf("%s: hb drill has printed no result: %s", m.name, out)
 	}
 	return r, err
 }

@@ -59,6 +59,6 @@ func ManualSteps(job *Job, systemd bool, diskSize int64) (list []Command) {
 		}
 	}
 	start("heartbeat", "heartbeat")
-	add(false, "hb_check --peer all")
+	add(false, "hb check --peer all")
 	return list
 }

@@ -133,7 +133,7 @@ func (p *preflight) host(n int) bool {
 	case !strings.EqualFold(f.Hostname, name):
 		p.refuse(n, "the host calls itself "+f.Hostname, "correct --node, or run there: hostnamectl set-hostname "+name)
 	case !f.Systemd:
-		p.refuse(n, "the host does not run systemd, which --apply needs", "run hb_init with -y and without --apply: it writes the files and prints the remaining commands")
+		p.refuse(n, "the host does not run systemd, which --apply needs", "run hb init with -y and without --apply: it writes the files and prints the remaining commands")
 	default:
 		return true
 	}
@@ -174,7 +174,7 @@ func (p *preflight) software(n int) {
 		p.refuse(n, problem, remedy)
 	}
 	if p.Job.TLS && !f.Drbdd.TLS && !slices.Contains(f.Missing, "drbdd.service") {
-		p.refuse(n, "drbdd is too old to encrypt replication", "upgrade the package drbdd, or run hb_init again with all its options and --encrypt=no")
+		p.refuse(n, "drbdd is too old to encrypt replication", "upgrade the package drbdd, or run hb init again with all its options and --encrypt=no")
 	}
 	installed := true
 	for i, s := range f.Services {
@@ -237,13 +237,13 @@ const smallestDisk = 32 << 20
 func (p *preflight) storage(n int) {
 	f, disk := &p.Facts[n], p.Job.Disk
 	if len(f.Mirror.Others) > 0 && !p.Job.Adds {
-		p.refuse(n, "DRBD is already configured for "+strings.Join(f.Mirror.Others, ", ")+", and hb_init would replace drbd.conf",
+		p.refuse(n, "DRBD is already configured for "+strings.Join(f.Mirror.Others, ", ")+", and hb init would replace drbd.conf",
 			"write the files to another directory with -d DIR, and merge them by hand")
 	}
 	elsewhere := slices.DeleteFunc(slices.Clone(f.Mirror.MountedOn), func(dir string) bool { return dir == Scratch })
 	switch unusable := p.DiskRefusals(n); {
 	case len(elsewhere) > 0 || f.Disk.hasMetadata() && len(p.foreign(&f.Disk)) > 0 && !p.hasOwnXFS(&f.Disk):
-		p.refuse(n, disk+" belongs to a DRBD mirror that has been in use, and hb_init never erases such a disk",
+		p.refuse(n, disk+" belongs to a DRBD mirror that has been in use, and hb init never erases such a disk",
 			"to keep its data, start that mirror with its own configuration (on a replaced node: hb node add). To discard its data, see STARTING OVER in hb_init(8)")
 	case n < len(p.Progress.Disks) && p.Progress.Disks[n] != f.Disk.ID && (f.Disk.Dirty || len(f.Disk.Signatures) > 0):
 		p.refuse(n, disk+" is no longer the device with which this setup began, and it is not empty",
@@ -300,7 +300,7 @@ func (p *preflight) data() {
 		p.refuse(0, mount+" holds the stale copy that an earlier setup left behind", "if you want to go back to that data, see STARTING OVER in hb_init(8)")
 	}
 	if strangers := p.strangers(); len(strangers) > 0 {
-		p.refuse(0, fmt.Sprintf("files in %s are open in processes that hb_init would not stop: %s", mount, strings.Join(strangers, ", ")), "stop them, or name their service too")
+		p.refuse(0, fmt.Sprintf("files in %s are open in processes that hb init would not stop: %s", mount, strings.Join(strangers, ", ")), "stop them, or name their service too")
 	}
 	for _, problem := range here.Demand.Uncopyable {
 		p.refuse(0, problem, "list the attributes with getfattr -d -m-, and remove those that you do not need with setfattr -x")
@@ -310,7 +310,7 @@ func (p *preflight) data() {
 	}
 	if there := &p.Facts[1].Data; !there.Retired && !here.Unmounted && (there.Bytes > here.Bytes+wrongWay || here.Files == 0 && there.Files > 0) {
 		p.refuse(1, fmt.Sprintf("%s holds more data (%s) than on %s (%s), but the mirror would hide it", mount, there.size(), p.Job.Nodes[0].Name, here.size()),
-			"name the node that has the data (first for hb_init, with --from for hb add), or move the unwanted data away")
+			"name the node that has the data (first for hb init, with --from for hb add), or move the unwanted data away")
 	}
 	if p.HasUnit() {
 		p.list = append(p.list, p.ownerConflicts(1)...)

@@ -52,7 +52,7 @@ var kindNames = map[Kind]string{
 	Wipe: "erase the peer's disk", Release: "unmount the former volume", ForceSource: "start the initial sync",
 	Pause: "stop the services", Unchanged: "check that the original data is unchanged",
 	Prepare: "prepare the services", Trust: "set up ssh",
-	Start: "start the cluster", AwaitOK: "wait until hb_mon reports OK", Check: "run hb_check",
+	Start: "start the cluster", AwaitOK: "wait until hb mon reports OK", Check: "run hb check",
 }
 
 // String names the step in messages. Its number would change from one run to the next.
@@ -134,11 +134,11 @@ func (s *State) Steps() []Step {
 		units = "drbdd, drbd and heartbeat"
 	}
 	p.add(Start, all, "Enable and start %s on %s.", units, s.names(all))
-	p.add(AwaitOK, all, "Wait until hb_mon reports OK.")
+	p.add(AwaitOK, all, "Wait until hb mon reports OK.")
 	if len(all) == 1 {
-		p.add(Check, here, "Run hb_check.")
+		p.add(Check, here, "Run hb check.")
 	} else {
-		p.add(Check, here, "Run hb_check --peer all.")
+		p.add(Check, here, "Run hb check --peer all.")
 	}
 	p.record(Done)
 	return p.list
@@ -195,7 +195,7 @@ func (s *steps) configure() {
 	if len(all) > 1 {
 		s.add(Trust, all, "Let root on %s log in to each other with ssh keys, so that hb works on every node.", s.names(all))
 	}
-	s.add(Propagate, all[1:], "Copy the configuration to %s with ha_propagate, which keeps the files that it replaces.", s.names(all[1:]))
+	s.add(Propagate, all[1:], "Copy the configuration to %s, and keep the files that it replaces.", s.names(all[1:]))
 	if s.Job.Fenced {
 		s.add(TestConfig, all, "Ask each fence device for its status. No node is fenced.")
 	} else {

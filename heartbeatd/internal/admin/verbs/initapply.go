@@ -25,11 +25,11 @@ import (
 // bringUp shows the remaining steps and performs them. list is nil if the configuration is already written.
 func (i *initializing) bringUp(ctx context.Context, r *initRecord, list initFiles) error {
 	if r.Progress.Stage == storage.Done {
-		i.Printf("The setup of this cluster is complete, and nothing was changed. hb_mon -1 shows its status.")
+		i.Printf("The setup of this cluster is complete, and nothing was changed. hb mon -1 shows its status.")
 		return nil
 	}
 	if first := r.Job.Nodes[0].Name; i.Local != first {
-		return usageError("--apply must run on the first node, %s, but this host is %s; name the node that has the data first, and run hb_init there", first, i.Here.Env().Hostname)
+		return usageError("--apply must run on the first node, %s, but this host is %s; name the node that has the data first, and run hb init there", first, i.Here.Env().Hostname)
 	}
 	s := &storage.State{Job: r.Job, Progress: r.Progress, NewFiles: list != nil}
 	c := i.cluster(ctx, r, s, list)
@@ -85,7 +85,7 @@ func (i *initializing) cluster(ctx context.Context, r *initRecord, s *storage.St
 		Propagate: func(node string) error { return i.push(ctx, node, i.peerFiles[node]) },
 		Check: func() error {
 			if i.check(i.Dir, slices.Sorted(maps.Values(i.logins))) > 1 {
-				return errors.New("hb_check has found the failures above")
+				return errors.New("hb check has found the failures above")
 			}
 			_ = change.Baseline(ctx, i.Session) // Without it, the first change takes the old files from the daemons.
 			return i.Here.RemoveTree(ctx, i.repliesPath())

@@ -140,7 +140,7 @@ func (i *initializing) join(ctx context.Context) error {
 	}
 	ha := set.Find(config.HACfName)
 	if ha == nil || set.Find(config.AuthkeysName) == nil {
-		return fmt.Errorf("%s has no configuration yet; run hb_init there first, or run it here without --join", i.source)
+		return fmt.Errorf("%s has no configuration yet; run hb init there first, or run it here without --join", i.source)
 	}
 	own := i.Here.Env().Hostname
 	c, _ := config.ParseHA(ha.Path, ha.Data, config.Env{Hostname: own})
@@ -187,7 +187,7 @@ func (i *initializing) inUse(ctx context.Context, mirrors bool) string {
 }
 
 func refuseInUse(reason string) error {
-	return fmt.Errorf("%s, and hb_init does not replace a configuration that is in use; nothing was changed.\n%s", reason, changeAdvice)
+	return fmt.Errorf("%s, and hb init does not replace a configuration that is in use; nothing was changed.\n%s", reason, changeAdvice)
 }
 
 // mayWrite refuses to change the files of a running heartbeat, or of a mirror that is up.

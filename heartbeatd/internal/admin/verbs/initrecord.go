@@ -112,10 +112,10 @@ func (i *initializing) mayReplace(old, next *initRecord) error {
 	case !old.begun():
 	case old.Progress.Stage >= storage.Released:
 		return fmt.Errorf("a cluster was already set up here, and nothing was changed. To change it, use hb add, or edit the files in %s and run hb apply.\n"+
-			"To finish or check that setup, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", i.target)
+			"To finish or check that setup, run hb init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", i.target)
 	case !old.Job.SameStorage(next.Job):
 		return fmt.Errorf("an unfinished setup uses other nodes, or another disk or mount point (%s:%s), and nothing was changed.\n"+
-			"To finish it, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", old.Job.Disk, old.Job.DirList())
+			"To finish it, run hb init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", old.Job.Disk, old.Job.DirList())
 	}
 	return nil
 }

@@ -35,11 +35,11 @@ func describeServices(s *storage.State, facts []storage.ServiceFacts) (text stri
 		format := " %s is STOPPED on %s, and stays stopped until you continue or go back."
 		switch {
 		case facts == nil || facts[n].Kind == "":
-			format = " hb_init cannot tell whether %s is running on %s."
+			format = " hb init cannot tell whether %s is running on %s."
 		case len(facts[n].Running) > 0:
 			format = " %s is running on %s."
 		case s.Progress.Stage >= storage.Released:
-			format = " %s is STOPPED on %s; hb_mon -1 shows whether it runs on another node."
+			format = " %s is STOPPED on %s; hb mon -1 shows whether it runs on another node."
 		}
 		text += fmt.Sprintf(format, redact.Word(service.Word), s.Job.Nodes[0].Name)
 	}
@@ -47,7 +47,7 @@ func describeServices(s *storage.State, facts []storage.ServiceFacts) (text stri
 }
 
 func describeStanding(s *storage.State, services func() string) string {
-	const again = " To continue, repeat the command or run: hb_init --apply"
+	const again = " To continue, repeat the command or run: hb init --apply"
 	intact := " The original data in " + s.Job.DirList() + " is intact."
 	switch stage := s.Progress.Stage; {
 	case stage == storage.Configured && s.NewFiles:
@@ -83,7 +83,7 @@ func (i *initializing) summarize(ctx context.Context, job *storage.Job) {
 	case empty:
 		i.Printf(`Next, add a service with "hb add SERVICE", or a guest with "hb add vm NAME".`)
 	default:
-		i.Printf("Next, test a switchover. Run on %s: hb_drill -y --back", job.Nodes[1].Name)
+		i.Printf("Next, test a switchover. Run on %s: hb drill -y --back", job.Nodes[1].Name)
 	}
 }
 
@@ -100,10 +100,10 @@ func (i *initializing) diskWarning(ctx context.Context, job *storage.Job) (text 
 	}
 	switch {
 	case err != nil || disk.Size == 0:
-		text += fmt.Sprintf("\nhb_init could not examine %s on %s.", job.Disk, host)
+		text += fmt.Sprintf("\nhb init could not examine %s on %s.", job.Disk, host)
 		return text, storage.Disk{}
 	case len(disk.Users) > 0:
-		return fmt.Sprintf("WARNING: %s is in use on %s: %s.\nThe remaining commands would erase it, so they are not shown. Choose another disk, or release this one, and run hb_init again.",
+		return fmt.Sprintf("WARNING: %s is in use on %s: %s.\nThe remaining commands would erase it, so they are not shown. Choose another disk, or release this one, and run hb init again.",
 			job.Disk, host, strings.Join(disk.Users, ", ")), disk
 	case disk.Dirty || len(disk.Signatures) > 0:
 		text += fmt.Sprintf("\n%s on %s is NOT EMPTY.", job.Disk, host)
@@ -132,7 +132,7 @@ func (i *initializing) nextSteps(ctx context.Context, job *storage.Job) {
 	case !i.usual():
 		i.Printf("Next, copy the files to %s on %s (drbd.conf belongs in /etc), and run these commands:", i.Dir, first)
 	case systemd:
-		i.Printf("Next, run \"hb_init --apply\" on %s. To do the remaining steps by hand instead:", first)
+		i.Printf("Next, run \"hb init --apply\" on %s. To do the remaining steps by hand instead:", first)
 	default:
 		i.Printf("This machine does not run systemd, so do the remaining steps by hand:")
 	}

@@ -180,7 +180,7 @@ func (t *Tracker) Troubles(now time.Time, node string) (list []cluster.Trouble) 
 		found := problem.Trouble{Node: node, Kind: kind, Subject: t.Group.Key,
 			Text: fmt.Sprintf("the standby drill of %s on %s %s", redact.Text(t.Group.Label()), node, text)}
 		if found = found.Quote(": ", output); kind == KindMissed { // The cause of a failure needs all the room.
-			found = found.Advise(problem.InBrackets, "run hb_drill --standby there")
+			found = found.Advise(problem.InBrackets, "run hb drill --standby there")
 		}
 		list = append(list, cluster.Trouble(found))
 	}

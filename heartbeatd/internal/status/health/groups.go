@@ -163,7 +163,7 @@ func lostVoteHolder(v cluster.View) string {
 
 func whyStopped(v cluster.View) string {
 	if i := slices.IndexFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Maintenance != nil && !n.Maintenance.Left }); i >= 0 {
-		return fmt.Sprintf(" (\"hb_maint off\" on %s lets it start)", v.Nodes[i].Name)
+		return fmt.Sprintf(" (\"hb maint off\" on %s lets it start)", v.Nodes[i].Name)
 	}
 	if v.Status == "init" || v.Status == "up" {
 		return fmt.Sprintf(" (%s is waiting for the other nodes until initdead expires)", v.Node)

@@ -118,7 +118,7 @@ This kind and the next four say why the local daemon gives no status.`,
 		Kind: "more_problems", Severity: Warning, Traits: OwnWords, Runbook: "other-problems",
 		Next: []Step{{Text: "To see them, run on {node}", Command: "hb status -v", On: "{node}"}},
 		Manual: `A peer has more problems than the 8 that it sends to the other nodes.
-Run \fBhb_mon\fR on that peer to see them all.`,
+Run \fBhb mon\fR on that peer to see them all.`,
 	},
 	{
 		Kind: "other", Severity: Warning, Runbook: "other-problems",

@@ -141,9 +141,9 @@ func (c *Policy) refused(p *roster.Peer, own bool) bool {
 	s := &c.standby
 	switch {
 	case c.life.InMaintenance():
-		c.log.Warnf("%s: it neither releases nor takes over groups; run \"hb_maint off\" to end maintenance mode", c.roster.MaintenanceText(c.roster.Self))
+		c.log.Warnf("%s: it neither releases nor takes over groups; run \"hb maint off\" to end maintenance mode", c.roster.MaintenanceText(c.roster.Self))
 	case own && c.other != nil && c.other.InMaintenance():
-		c.log.Warnf("%s: it does not take over groups; run \"hb_maint off\" on that node to end maintenance mode", c.roster.MaintenanceText(c.other))
+		c.log.Warnf("%s: it does not take over groups; run \"hb maint off\" on that node to end maintenance mode", c.roster.MaintenanceText(c.other))
 	case own && (c.other == nil || !c.other.Active()):
 		c.log.Warnf("No other node is active.  Standby request cancelled.")
 	case own && c.failover.RefusesTarget(c.other), !own && c.failover.RefusesTarget(c.roster.Self):
@@ -326,7 +326,7 @@ func (c *Policy) retry(class model.Class) {
 	if len(again) == 0 || !c.quiet() {
 		return
 	}
-	c.log.Infof("hb_takeover: retrying the groups that failed to start on this node")
+	c.log.Infof("hb takeover: retrying the groups that failed to start on this node")
 	c.offers = map[int]uint64{}
 	c.gate.Start(again, false, func(failed []int) {
 		c.acquired(failed)
@@ -351,7 +351,7 @@ func (c *Policy) TakeoverRequest(p *roster.Peer, m *message.Message) {
 		class = model.HoldAll
 	}
 	if c.held&class == 0 {
-		c.log.Infof("hb_takeover from %s: none of the requested groups run on this node", p.Name)
+		c.log.Infof("hb takeover from %s: none of the requested groups run on this node", p.Name)
 		return
 	}
 	if !c.MayAsk() {

@@ -70,7 +70,7 @@ func (ap *Applier) Troubles() (list []model.Trouble) {
 		switch _, withheld, b := ap.gate.Divide(g); {
 		case h.Reason != "":
 			t.Critical, t.Text = true, fmt.Sprintf("group %s is incomplete on %s", model.WithoutParameters(group.Label()), ap.cfg.Node)
-			t = t.Quote(": ", h.Reason).Advise(problem.InBrackets, "fix that, then run hb_cleanup")
+			t = t.Quote(": ", h.Reason).Advise(problem.InBrackets, "fix that, then run hb cleanup")
 		case b.Blocks() && b.Reason != notstarted.Joining && b.Reason != notstarted.MissingReport:
 			word := model.WithoutParameters(group.Resources[withheld[0].Resource])
 			t.Text = fmt.Sprintf("%s is not started on %s: %s", word, ap.cfg.Node, ap.gate.ExplainAs(ap.cfg.Node, g, b).Text)
@@ -88,7 +88,7 @@ func (ap *Applier) Troubles() (list []model.Trouble) {
 	if ap.groups.Leftovers.Failed() {
 		list = append(list, model.Trouble{Kind: "removal_failed", Subject: ap.cfg.Node, Critical: true,
 			Text: fmt.Sprintf("resources that were removed from haresources may still run on %s", ap.cfg.Node),
-		}.Quote(": ", ap.groups.Leftovers.Failure).Advise(problem.InBrackets, "fix that, then run hb_cleanup"))
+		}.Quote(": ", ap.groups.Leftovers.Failure).Advise(problem.InBrackets, "fix that, then run hb cleanup"))
 	}
 	return list
 }

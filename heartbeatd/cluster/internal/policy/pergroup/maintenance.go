@@ -50,7 +50,7 @@ func (k *Policy) EndMaintenance() {
 // refuses reports whether maintenance mode forbids a switchover, and logs it.
 func (k *Policy) refuses() bool {
 	if k.life.InMaintenance() {
-		k.log.Warnf("%s: it neither releases nor takes over groups; run \"hb_maint off\" to end maintenance mode", k.roster.MaintenanceText(k.roster.Self))
+		k.log.Warnf("%s: it neither releases nor takes over groups; run \"hb maint off\" to end maintenance mode", k.roster.MaintenanceText(k.roster.Self))
 	}
 	return k.life.InMaintenance()
 }

@@ -161,7 +161,7 @@ func (k *Policy) CheckMove(i int, here bool, owner *roster.Peer) error {
 	case k.peerWithout(i) != nil:
 		return unknownGroup(g, k.peerWithout(i))
 	case k.standbyTarget(i) == nil:
-		return fmt.Errorf("no other node can take group %s now; hb_mon shows their state", g.Label())
+		return fmt.Errorf("no other node can take group %s now; hb mon shows their state", g.Label())
 	}
 	return nil
 }
@@ -199,7 +199,7 @@ func (k *Policy) fitTarget(i int) *roster.Peer {
 }
 
 func unknownGroup(g model.Group, p *roster.Peer) error {
-	return fmt.Errorf("group %s stays on this node: the haresources of %s does not have it; run ha_propagate -y, and reload that node", g.Label(), p.Name)
+	return fmt.Errorf("group %s stays on this node: the haresources of %s does not have it; run hb apply", g.Label(), p.Name)
 }
 
 // keepsUnknown reports whether this node holds group i and must not release it, because a peer does not know it.

@@ -117,7 +117,7 @@ func (rr *Rules) FailoverObstacle(g int) string {
 func (rr *Rules) harmToOtherGroups(g int) string {
 	for _, o := range rr.policy.Together(g) {
 		if node, failed := rr.failedOps.PeerWithFailedStart(o); failed && o != g && rr.services.Works(o) {
-			return "group " + rr.cfg.Groups[o].Label() + " would move too, and its last start on " + node + " failed (fix that, then run hb_cleanup)"
+			return "group " + rr.cfg.Groups[o].Label() + " would move too, and its last start on " + node + " failed (fix that, then run hb cleanup)"
 		}
 	}
 	return ""

@@ -174,7 +174,7 @@ func (f *Controller) Apply(p *roster.Peer, d arbiter.Decision[arbiter.FailoverVe
 	case arbiter.LeaveUnmanaged:
 		f.log.Warnf("%s", why)
 		if f.roster.MayHaveReturned(p) {
-			f.log.Warnf("%s may have taken over more groups while heartbeat was down here: no groups are started until that node sends a heartbeat or \"hb_takeover\" has fenced it", p.Name)
+			f.log.Warnf("%s may have taken over more groups while heartbeat was down here: no groups are started until that node sends a heartbeat or \"hb takeover\" has fenced it", p.Name)
 		}
 		f.policy.LeaveAlone(p)
 	case arbiter.AwaitPeer:

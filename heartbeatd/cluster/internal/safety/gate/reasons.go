@@ -53,9 +53,9 @@ func (t *Gate) Objection(groups []int) string {
 func (t *Gate) Explain(g int, b Blocker) string { return t.ExplainAs(arbiter.ThisNode, g, b).Text }
 
 var remedies = map[Reason]string{
-	notstarted.Maintenance: `run "hb_maint off" to end it`,
+	notstarted.Maintenance: `run "hb maint off" to end it`,
 	notstarted.StoppedLine: `"hb start" starts it`,
-	notstarted.StartFailed: `fix the cause, then run "hb_takeover"`,
+	notstarted.StartFailed: `fix the cause, then run "hb takeover"`,
 	notstarted.Stopped:     `"ResourceManager takegroup" starts it`,
 }
 

@@ -97,5 +97,5 @@ func Limit(node string, list []model.Trouble) []model.Trouble {
 	list = append(slices.DeleteFunc(list, func(t model.Trouble) bool { return !t.Critical }), warnings...)
 	rest := list[maxTroubles-1:]
 	text := fmt.Sprintf("%s has %d more problems", node, len(rest))
-	return append(list[:maxTroubles-1], model.Trouble{Kind: "more_problems", Text: text, Critical: rest[0].Critical}.Advise(problem.AfterSemicolon, "hb_mon on that node lists them"))
+	return append(list[:maxTroubles-1], model.Trouble{Kind: "more_problems", Text: text, Critical: rest[0].Critical}.Advise(problem.AfterSemicolon, "hb mon on that node lists them"))
 }

@@ -79,12 +79,12 @@ retire() {
 		if [ ! -e "$dir/$note" ]; then
 			text="This directory is the mount point of a DRBD mirror, and the mirror is not
 mounted here now. Any files beside this note are what $(uname -n) had on
-$(date -u '+%Y-%m-%d at %H:%M UTC'), when hb_init set up the cluster. They are STALE.
+$(date -u '+%Y-%m-%d at %H:%M UTC'), when hb init set up the cluster. They are STALE.
 Do not start a service on them. Delete them when you no longer need them.
 
 To leave the cluster with the CURRENT data, run \"hb remove\". That data is on
 $disk of the node that last ran the service.
-hb_init changed the mode of this directory to 000. To go back to these files,
+hb init changed the mode of this directory to 000. To go back to these files,
 see STARTING OVER in hb_init(8). The original mode is restored by:
 
 chmod $(stat -c %a "$dir") $dir"

@@ -68,7 +68,7 @@ func Blocked() cluster.View {
 			Text: "I/O on r1 is suspended on serv-b until the peer is fenced"},
 		cluster.Trouble{Node: v.Node, Kind: "fence_device_failed", Subject: "fence_ipmilan for serv-a",
 			Fact: "STONITH device fence_ipmilan for serv-a FAILED: ", Output: "Connection timed out",
-			Text: "STONITH device fence_ipmilan for serv-a FAILED: Connection timed out; run hb_check --fence on serv-b"})
+			Text: "STONITH device fence_ipmilan for serv-a FAILED: Connection timed out; run hb check --fence on serv-b"})
 	return v
 }
 

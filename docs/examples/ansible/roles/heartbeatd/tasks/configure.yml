@@ -1,4 +1,4 @@
-# hb_init writes the files to a temporary directory, even in check mode. Only the files that differ are then installed.
+# hb init writes the files to a temporary directory, even in check mode. Only the files that differ are then installed.
 - name: Make a directory for the new files
   ansible.builtin.tempfile:
     state: directory
@@ -13,14 +13,14 @@
   block:
     - name: Write the new files
       ansible.builtin.command:
-        argv: "{{ ['hb_init', '-y', '-d', heartbeatd_new.path] + heartbeatd_answers }}"
+        argv: "{{ ['hb', 'init', '-y', '-d', heartbeatd_new.path] + heartbeatd_answers }}"
       no_log: "{{ heartbeatd_has_passwords }}"
       changed_when: false
       check_mode: false
 
     - name: Check the new files
       ansible.builtin.command:
-        argv: [hb_check, -C, "{{ heartbeatd_new.path }}"]
+        argv: [hb, check, -C, "{{ heartbeatd_new.path }}"]
       register: heartbeatd_check
       failed_when: heartbeatd_check.rc > 1 # 1: there are warnings
       changed_when: false

@@ -15,7 +15,7 @@
 
 - name: Configure
   ansible.builtin.include_tasks: configure.yml
-  when: heartbeatd_there.stat.exists or not ansible_check_mode # in check mode, a new machine has no hb_init to run
+  when: heartbeatd_there.stat.exists or not ansible_check_mode # in check mode, a new machine has no hb init to run
 
 - name: Run
   ansible.builtin.include_tasks: run.yml

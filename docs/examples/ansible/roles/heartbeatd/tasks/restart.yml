@@ -1,6 +1,6 @@
 # After an upgrade, the old version keeps running. A restart causes a switchover, so the other nodes must be ready to run the services.
 - name: Wait until the other nodes can take over
-  ansible.builtin.command: hb_mon -j
+  ansible.builtin.command: hb mon -j
   register: heartbeatd_view
   until:
     - heartbeatd_view.rc == 0
@@ -13,7 +13,7 @@
   when: not ansible_check_mode
 
 - name: Switch the services over to the peer
-  ansible.builtin.command: hb_standby
+  ansible.builtin.command: hb standby -y
   changed_when: true
   when: not ansible_check_mode and (heartbeatd_view.stdout | from_json).holds != 'none'
 
@@ -32,7 +32,7 @@
     state: restarted
 
 - name: Wait until this node can take over
-  ansible.builtin.command: hb_mon -j
+  ansible.builtin.command: hb mon -j
   register: heartbeatd_view
   until:
     - heartbeatd_view.rc == 0

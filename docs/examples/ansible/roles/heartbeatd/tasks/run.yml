@@ -1,5 +1,5 @@
 - name: Get the cluster status
-  ansible.builtin.command: hb_mon -j
+  ansible.builtin.command: hb mon -j
   register: heartbeatd_view
   failed_when: false # heartbeat may not be running yet
   changed_when: false

@@ -1,5 +1,5 @@
 - name: List the services in haresources
-  ansible.builtin.command: hb_ra managed
+  ansible.builtin.command: hb ra managed
   register: heartbeatd_managed
   failed_when: false # in check mode, haresources may not exist yet
   changed_when: false

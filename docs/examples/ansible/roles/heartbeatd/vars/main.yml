@@ -1,4 +1,4 @@
-# The options for hb_init, built from the role's variables.
+# The options for hb init, built from the role's variables.
 heartbeatd_nodes: |
   {% for host in groups[heartbeatd_group] %}
   --node={{ hostvars[host].heartbeatd_name | default(host) }}={{ hostvars[host].heartbeatd_address | default(hostvars[host].ansible_host) | default(host) }}

@@ -23,7 +23,7 @@ fences = !answers['fence'].empty? || answers['settings'].any?(/^\s*stonith(_host
 waits = fences && !::File.exist?('/var/lib/heartbeat/hb_generation')
 warn 'heartbeatd: not started, because it could fence its peer; when Chef has run on all nodes, start heartbeat on all of them at once' if waits
 
-# With --why-run, a new machine has no hb_init to run.
+# With --why-run, a new machine has no hb init to run.
 installed = proc { ::File.exist?('/usr/sbin/hb_init') }
 written = nil
 
