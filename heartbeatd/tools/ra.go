@@ -231,7 +231,7 @@ func ocfParameters(a agent) ([]string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, a.path, "meta-data")
-	cmd.Env = append(os.Environ(), "OCF_ROOT=/usr/lib/ocf", "OCF_RESOURCE_INSTANCE=hb ra")
+	cmd.Env = append(os.Environ(), "OCF_ROOT=/usr/lib/ocf", "OCF_RESOURCE_INSTANCE=hb_ra")
 	cmd.WaitDelay = time.Second
 	out, err := cmd.Output()
 	var m struct {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -131,22 +130,15 @@ func TestStatesOfDrbd(t *testing.T) {
 // arrows lead to.
 func TestStatesOfHeartbeat(t *testing.T) {
 	var src strings.Builder
-	files, err := filepath.Glob("../../heartbeatd/cluster/*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range files {
-		if strings.HasSuffix(f, "_test.go") {
-			continue
-		}
-		data, err := os.ReadFile(f)
+	for _, f := range []string{"model/states.go", "policy/protocol.go", "policy/classic/standby.go", "policy/classic/classic.go", "policy/classic/reports.go"} {
+		data, err := os.ReadFile("../../heartbeatd/cluster/internal/" + f)
 		if err != nil {
 			t.Fatal(err)
 		}
 		src.Write(data)
 	}
 	draw := readDrawings(t)
-	for _, kind := range []string{"Status", "resState", "standbyState", "GroupState"} {
+	for _, kind := range []string{"Status", "Phase", "standbyState", "GroupState"} {
 		same(t, kind, draw[kind], wordsOf(t, src.String(), kind))
 	}
 	words, err := os.ReadFile("../../heartbeatd/quorum/word.go")
@@ -159,11 +151,11 @@ func TestStatesOfHeartbeat(t *testing.T) {
 		t.Fatal(err)
 	}
 	same(t, "monitor", draw["monitor"], wordsOf(t, string(watch), "State"))
-	// The constants of resState are "res" and the word, but for one.
+	// The constants of Phase are the words, but for one.
 	entered := []string{}
-	for _, m := range regexp.MustCompile(`c\.state\b[^=\n]* = res(\w+)`).FindAllStringSubmatch(src.String(), -1) {
+	for _, m := range regexp.MustCompile(`c\.state\b[^=\n]* = policy\.(\w+)`).FindAllStringSubmatch(src.String(), -1) {
 		s := strings.ToLower(m[1])
-		if s == "rcvd" {
+		if s == "received" {
 			s = "rscrcvd"
 		}
 		if !slices.Contains(entered, s) {
@@ -171,7 +163,7 @@ func TestStatesOfHeartbeat(t *testing.T) {
 		}
 	}
 	led := []string{}
-	for a := range draw["resState"].arrows {
+	for a := range draw["Phase"].arrows {
 		if !slices.Contains(led, a.to) {
 			led = append(led, a.to)
 		}

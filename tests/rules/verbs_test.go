@@ -26,7 +26,7 @@ var (
 		`(?s)^usage: NAME.*`,        // its own usage
 		`Try 'NAME --help'`,         // and the reference to that
 		`NAME(\\fR)?\(8\)`,          // a manual page
-		`[/.]NAME|NAME\.[a-z]`,      // a file
+		`[/.=]NAME|NAME\.[a-z]`,     // a file, or the value of a variable
 		`(?s).*Heartbeat 3\.0\.6.*`, // a node that has no hb
 	}, "|"), "NAME", oldName))
 )
