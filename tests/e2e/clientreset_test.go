@@ -40,6 +40,7 @@ func newResetLab(t *testing.T, haext string) *resetLab {
 	t.Cleanup(r.Close)
 	r.must(r.InHub(exec.Command("ip", "addr", "add", "fd77::fe/64", "dev", "br0", "nodad").Run))
 	r.must(errors.Join(r.Node("node1").Start(), r.Node("node2").Start()))
+	r.must(r.Node("node1").WaitStatus(time.Minute, "OK: 2 of 2"))
 	r.must(r.Node("node2").WaitStatus(time.Minute, "OK: 2 of 2"))
 	return r
 }
