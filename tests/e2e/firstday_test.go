@@ -52,7 +52,7 @@ func TestFirstCluster(t *testing.T) {
 	p.Start(p.A, p.B)
 	p.Must(testkit.Wait(bootLimit, "a drill would go well", func() bool { return p.B.Run("hb_drill", "--tcp", "80").Code == 0 }))
 	types(p, p.B, "hb_drill -y --back --tcp 80", 0, `\noutage: .* requests failed\); outage when switching back: .* requests failed\)\n$`)
-	types(p, p.B, "hb_timeline --peer all", 0, `(?s)on node1\n.* node1  stops page.* node2  starts IPaddr.* on node2\n.* node2  stops page.* node1  starts IPaddr`)
+	types(p, p.B, "hb_timeline --peer all", 0, `(?s)from node1\n.* node1  stops page.* node2  starts IPaddr.* from node2\n.* node2  stops page.* node1  starts IPaddr`)
 }
 
 // TestBadDayIsTold compares hb_timeline with what the lab did and with the calls that its scripts noted, and has hb_sim explain
