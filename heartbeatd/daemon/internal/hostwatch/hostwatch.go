@@ -63,12 +63,7 @@ const stopNoteEvery = 3 * time.Second
 func (w *Watcher) Verbs() {
 	var watch stopnote.Watch
 	var interrupted []cluster.Trouble
-	readVerb := func() []byte {
-		data, _ := infile.Read(filepath.Join(w.StateDir, stopnote.VerbFile), infile.Config)
-		w.NoteVerb(stopnote.NamesVerb(data))
-		return data
-	}
-	readVerb() // A verb may have restarted the daemon.
+	w.readVerb() // A verb may have restarted the daemon.
 	for pace.Sleep(w.Loop.Context(), pace.Aligned(stopNoteEvery)) {
 		v := w.View()
 		if v == nil {
@@ -78,11 +73,18 @@ func (w *Watcher) Verbs() {
 		if list, changed := watch.Next(stopnote.Parse(data), v, w); changed {
 			w.Loop.Post(cluster.HostTroubles{Source: "stopped by hb", List: list})
 		}
-		if list := stopnote.Interrupted(readVerb(), w); !slices.Equal(list, interrupted) {
+		if list := stopnote.Interrupted(w.readVerb(), w); !slices.Equal(list, interrupted) {
 			interrupted = list
 			w.Loop.Post(cluster.HostTroubles{Source: "verb of hb", List: list})
 		}
 	}
+}
+
+// readVerb returns the note of an unfinished verb. hb apply writes it only after its checks, when the files have long been edited.
+func (w *Watcher) readVerb() []byte {
+	data, _ := infile.Read(filepath.Join(w.StateDir, stopnote.VerbFile), infile.Config)
+	w.NoteVerb(stopnote.NamesVerb(data) || w.VerbRuns("hb apply"))
+	return data
 }
 
 // VerbRuns tests the lock of hb, whose file begins with the quoted command. A verb that wants the lock tries repeatedly.
