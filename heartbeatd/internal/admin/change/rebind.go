@@ -83,6 +83,9 @@ func (c *Change) planRebinds(ctx context.Context) error {
 		}
 	}
 	c.Bound = append(c.Bound, lost...)
+	if c.Options.KeepWarnings {
+		return nil
+	}
 	ip, file, err := c.namedByService(ctx, lost)
 	if ip.IsValid() {
 		return fmt.Errorf("a service listens on %s, and %s still names that address; change it there too, or use --force if it does not matter", ip, file)
@@ -90,9 +93,9 @@ func (c *Change) planRebinds(ctx context.Context) error {
 	return err
 }
 
-// namedByService returns one of the addresses that a file of the services has. It finds none for a change that is forced.
+// namedByService returns one of the addresses that a file of the services has.
 func (c *Change) namedByService(ctx context.Context, addresses []netip.Addr) (ip netip.Addr, file string, err error) {
-	if len(addresses) == 0 || c.scan == nil || c.Options.KeepWarnings {
+	if len(addresses) == 0 || c.scan == nil {
 		return ip, "", nil
 	}
 	var paths []string
@@ -202,18 +205,38 @@ func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {
 	if err := c.s.On(n.name).StartGroup(ctx, r.resource, true); err != nil {
 		return fmt.Errorf("group %s does not start with its new address (the reason is in the log of heartbeat on %s): %w", r.group.Label(), n.name, err)
 	}
-	if c.Phase == restoring || c.Bound != nil && !listensOn(c.Bound, r.lost) { // It may listen on all addresses.
+	if c.Phase == restoring {
 		return nil
 	}
+	return c.awaitListener(ctx, n, r)
+}
+
+// awaitListener waits until a restarted service has bound the address that its file names.
+func (c *Change) awaitListener(ctx context.Context, n *node, r rebind) error {
 	ip, file, err := c.namedByService(ctx, virtualIPs(r.group))
 	if !ip.IsValid() {
 		return err
 	}
-	return c.s.Await(ctx, listenTime, func() (string, error) {
+	missing := func() (string, error) {
 		if use, err := c.s.On(n.name).InUse(ctx); err != nil || listensOn(use.Listeners, virtualIPs(r.group)) {
 			return "", err
 		}
-		return fmt.Sprintf("nothing on %s listens on %s, which %s names; use --force if the service needs longer", n.name, ip, file), nil
+		return fmt.Sprintf("nothing on %s listens on %s, which %s names", n.name, ip, file), nil
+	}
+	// A service that had not bound the old address may listen on all addresses, so a missing listener proves no failure.
+	if c.Options.KeepWarnings || c.Bound != nil && !listensOn(c.Bound, r.lost) {
+		text, err := missing()
+		if text != "" {
+			c.s.Printf("    Warning: %s. The service may still be starting, or listen on all addresses. Test it from a client.", text)
+		}
+		return err
+	}
+	return c.s.Await(ctx, listenTime, func() (string, error) {
+		text, err := missing()
+		if text != "" {
+			text += "; use --force if the service needs longer"
+		}
+		return text, err
 	})
 }
 

@@ -80,13 +80,18 @@ func TestStartTakesAnInterruptedStopBack(t *testing.T) {
 }
 
 func TestServiceThatWasRestartedBeforeApplyGetsItsAddress(t *testing.T) {
-	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
-		editWeb(w)
-		rewrite(w, "a", webConf, "listen ", "optional listen ")
-		hb(t, w, "a", "restart web -y")
-		hb(t, w, "a", "apply -y")
-		if got := w.Nodes["a"].ListensOn("web.service"); got.String() != "192.0.2.21" {
-			t.Errorf("web listens on %v", got)
+	for _, command := range []string{"apply -y", "apply -y --force"} {
+		for kind, binds := range map[string]bool{"optional": true, "ignored": false} {
+			inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+				editWeb(w)
+				rewrite(w, "a", webConf, "listen ", kind+" listen ")
+				hb(t, w, "a", "restart web -y")
+				out := hb(t, w, "a", command)
+				got := w.Nodes["a"].ListensOn("web.service")
+				if (got.String() == "192.0.2.21") != binds || strings.Contains(out, "Warning: nothing on a listens on 192.0.2.21") == binds {
+					t.Errorf("%s, %s: web listens on %v:\n%s", command, kind, got, out)
+				}
+			})
 		}
-	})
+	}
 }
