@@ -40,6 +40,9 @@ func TestUnpluggedNodeDoesNotBlameItsPeer(t *testing.T) {
 		if p := s.Problems[0]; !strings.Contains(p.Text, want) || !fenced && (strings.Contains(fmt.Sprint(p.Next), "--off") || s.Groups[0].State != stateUnknown) {
 			t.Errorf("fenced=%v: %+v and %+v", fenced, p, s.Groups[0])
 		}
+		if next := fmt.Sprint(s.Problems[0].Next); !fenced && !strings.Contains(next, "A node cannot be fenced") {
+			t.Errorf("no advice for a peer that is dead too: %s", next)
+		}
 	}
 }
 

@@ -41,5 +41,9 @@ func (f *facts) followsFromIsolation(p cluster.Problem) bool {
 }
 
 func (f *facts) nextWhenIsolated() []Step {
-	return []Step{{Text: "Check the cables and the switch ports of " + f.Node}, {Text: "Its peer may be serving. See the status there", Command: "hb status", Node: f.partner()}}
+	return []Step{
+		{Text: "Check the cables and the switch ports of " + f.Node},
+		{Text: "Its peer may be serving. See the status there", Command: "hb status", Node: f.partner()},
+		{Text: `If the peer is down too, follow "A node cannot be fenced" in the runbook`},
+	}
 }
