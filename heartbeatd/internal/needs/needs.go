@@ -65,13 +65,24 @@ var installedDirs = []string{"/usr", "/opt", "/etc", "/srv", "/home", "/root", "
 
 var execProperty = regexp.MustCompile(`^\{ path=(.*?) ; argv\[\]=(.*) ; ignore_errors=no `)
 
+var commandLine = regexp.MustCompile(` ; argv\[\]=(.*) ; ignore_errors=`)
+
+// mayCreate reports whether a command with these arguments may create the script, as a download or a copy does.
+func mayCreate(arguments []string, script string) bool {
+	return scriptArgument.MatchString(script) && slices.Contains(arguments, script)
+}
+
 // Parse reads lines of systemctl show. It leaves out what the unit marks as optional, and what systemd creates.
 func Parse(unit string, lines []string) (list []Need) {
 	values := map[string]string{}
-	var created []string
+	var created, prepared []string
 	for _, line := range lines {
 		name, value, _ := strings.Cut(line, "=")
 		values[name] = value
+		if exec := commandLine.FindStringSubmatch(value); exec != nil && name == "ExecStartPre" {
+			words := strings.Fields(exec[1])
+			prepared = append(prepared, words[min(2, len(words)):]...) // The second word may be the script that it runs.
+		}
 		for dir := range strings.FieldsSeq(value) {
 			if managedDirs[name] != "" {
 				created = append(created, managedDirs[name]+dir)
@@ -94,7 +105,7 @@ func Parse(unit string, lines []string) (list []Need) {
 		case exec != nil:
 			add(Program, exec[1])
 			for word := range strings.FieldsSeq(exec[2]) {
-				if word = word[strings.IndexByte(word, '=')+1:]; word != exec[1] && Within(word, installedDirs...) {
+				if word = word[strings.IndexByte(word, '=')+1:]; word != exec[1] && Within(word, installedDirs...) && !mayCreate(prepared, word) {
 					add(Argument, word)
 				}
 			}

@@ -40,6 +40,7 @@ func TestNeedsOfAUnit(t *testing.T) {
 		{"Directory=/opt/notes", "Directory=!/opt/notes"}:    all + " {u user notes 0 0}]",
 		{"Directory=/opt/notes", "Directory=/var/lib/notes"}: all + " {u user notes 0 0}]",
 		{"DynamicUser=no", "DynamicUser=yes"}:                all + " {u directory /opt/notes 0 0}]",
+		{"[]=/opt/optional", "[]=curl -o /opt/notes.py"}:     strings.Replace(all, " {u argument /opt/notes.py 0 0}", "", 1) + " {u directory /opt/notes 0 0} {u user notes 0 0}]",
 		{"RootDirectory=", "RootDirectory=/jail"}:            "[]",
 	} {
 		if got := fmt.Sprint(needs.Parse("u", strings.Split(strings.Replace(shown, edit[0], edit[1], 1), "\n"))); got != want {
