@@ -3,6 +3,7 @@ package eventlog
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
@@ -56,6 +57,9 @@ func (lg *Log) Rarely(counter, key string, l model.Level, format string, args ..
 	lg.Counters[counter]++
 	c := lg.limits[key]
 	if c == nil {
+		if len(lg.limits) >= maxLimits {
+			maps.DeleteFunc(lg.limits, func(_ string, old *limit) bool { return lg.clock.Now.Sub(old.since) >= repeatAfter })
+		}
 		if len(lg.limits) >= maxLimits {
 			return
 		}
