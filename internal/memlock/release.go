@@ -25,8 +25,12 @@ func Release(files embed.FS) {
 func extents(files embed.FS) (joined []mapping) {
 	const smallest, padding = 2048, 32 // The linker sorts by size, so nothing small lies between two such files.
 	var list []mapping
-	for _, file := range reflect.ValueOf(files).FieldByName("files").Elem().Seq2() {
-		if data := file.FieldByName("data"); data.Len() >= smallest {
+	table := reflect.Indirect(reflect.ValueOf(files).FieldByName("files"))
+	if table.Kind() != reflect.Slice || table.Type().Elem().Kind() != reflect.Struct { // With another layout, the files stay locked.
+		return nil
+	}
+	for _, file := range table.Seq2() {
+		if data := file.FieldByName("data"); data.Kind() == reflect.String && data.Len() >= smallest {
 			list = append(list, mapping{start: data.Pointer(), end: data.Pointer() + uintptr(data.Len())})
 		}
 	}
