@@ -13,8 +13,7 @@ import (
 const backupStory = `
 top=$PWD guide=$2; mkdir etc data; echo x >etc/file
 relocate() { sed "s| /etc$| $top/etc|; s|/etc/backup|$top|g"; }
-script() { sed -n "\|^cat >$1 <<|,/^END/p" "$guide" | sed '1d;$d' | relocate; }
-script /etc/backup/run >run; script kit/extract >extract
+for script in run extract; do relocate <"${guide%/*}/../examples/restic/$script" >$script; done
 grep -E '^/etc/backup/restic (unlock|forget)' "$guide" | relocate >retention
 printf '#!/bin/sh\nRESTIC_PASSWORD=x exec %s -r %s/repo --no-cache "$@"\n' "$1" "$top" >restic
 printf '#!/bin/sh\n[ "$3" != bad ]\n' >drbdadm
