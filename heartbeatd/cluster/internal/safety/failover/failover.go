@@ -13,15 +13,18 @@
 //	it has restarted, and may have left groups running            Fence, from policy/classic
 //
 // The first case needs no fencing if the peer's stop time is over, if it was stopped in maintenance mode, or if another node
-// fences it. The last one is fenced when its time to report is over. For a dead peer, arbiter.Fence chooses the moment:
+// fences it. The last one is fenced when its report omits groups that it held, or its time to report is over.
+// For a dead peer, arbiter.Fence chooses the moment:
 //
-//   - With no_quorum, a node waits while quorum forbids it to act. The winner of the vote needs no delay.
+//   - With no_quorum, a node waits while quorum forbids it to act. The winner of the vote needs no delay, unless it
+//     has lost its clients or lacks data.
 //   - With stonith_delay, the node that serves less or has lost its clients waits longer, or both would lose power (race.go).
 //     A peer that is off or has given way is fenced at once, and one whose DRBD is connected is spared.
 //   - A node that could not serve fences only a peer that hangs.
 //   - There is no fencing during wait_for_peer or a shutdown. Maintenance mode allows it only for a suspended mirror.
 //
-// A failed fencing is retried; only defend limits the attempts.
+// A fencing that still waits is cancelled if the peer is alive again. A failed one is retried; only defend
+// limits the attempts.
 package failover
 
 import (

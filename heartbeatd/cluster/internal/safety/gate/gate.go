@@ -19,7 +19,8 @@
 // wait_for_peer is a case of the rule "peer". A deferred start does not hold up the queue, and is made as soon as the gate
 // opens if the group is still this node's. Gate.Blocker has the rules, and reasons.go puts them into words for the status.
 // A group that already runs here skips the rules joining, placement, copy and peer. One that has a stopped line is not
-// even queued; package edits starts it when the line is gone.
+// even queued; package edits starts it when the line is gone, unless a peer had it before the stop. A monitor's restart of a
+// group that this node holds is not a start; package recovery has its rules.
 package gate
 
 import (
@@ -189,7 +190,7 @@ func (t *Gate) peerReason(p *roster.Peer, g int) Reason {
 	return notstarted.MissingReport
 }
 
-// Start queues the start of groups. Nothing else starts a group. done is called with the groups whose scripts have
+// Start queues the start of groups. Nothing else acquires a group. done is called with the groups whose scripts have
 // failed; those that the gate has dropped or deferred are not among them. taking says that this is a failover.
 func (t *Gate) Start(groups []int, taking bool, done func(failed []int)) *groups.Job {
 	if t.Refuses() {

@@ -6,13 +6,14 @@
 // arbiter.Stop in each step:
 //
 //	stop     with up to 3/4 of that time left, or once the peer has the vote; the daemon then starts again and waits
-//	pause    instead, with no_quorum_pause, if every mirror is suspended; quorum resumes the groups
+//	pause    instead, with no_quorum_pause, if the peer has confirmed the state, the vote is not lost, and there are
+//	         mirrors, all suspended; quorum resumes the groups
 //	go on    instead, while the peer is known to have no current copy
 //	reset    if a group still runs one keepalive before the limit, or if the winner of the vote runs it too;
 //	         during a pause, if the peer wins, the daemon stops, or a reconnected mirror blocks the peer
 //
 // Guard.WatchdogTime makes the watchdog do the same if the daemon hangs. Maintenance mode suspends the rule once the peer
-// has confirmed it.
+// has confirmed it. The rule is off beside a peer that does not apply no_quorum, because that peer does not rely on it.
 //
 // With or without quorum, Guard.GiveWay resets a node that can neither serve nor stop while its peer could serve. Its causes
 // are a failed disk (package recovery), lost clients with a suspended mirror (storage), and a hung mirror (supervise).
