@@ -108,7 +108,7 @@ func (c *cluster) surviveOutage(length time.Duration) {
 
 // printIdleCost prints the CPU time that both daemons and their children use without a client.
 func (c *cluster) printIdleCost() {
-	const period = 4 * time.Minute // It includes one test of the fence devices.
+	const period = 4 * time.Minute // It includes several tests of the fence devices.
 	used := func(m *machines.Machine, unit string) time.Duration {
 		var microseconds int64
 		_, err := fmt.Sscanf(m.Must(c.t, "cat", "/sys/fs/cgroup/system.slice/"+unit+".service/cpu.stat"), "usage_usec %d", &microseconds)
