@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sort"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -88,6 +90,10 @@ func (p *Pair) Step(format string, args ...any) {
 // that have none.
 func (p *Pair) Start(nodes ...*lab.Node) {
 	p.T.Helper()
+	// Heartbeat 3.0.6 calls sync(2) before its first packet. With the dirty pages of other tests, that can outlast initdead.
+	if len(nodes) > 1 && slices.ContainsFunc(nodes, func(n *lab.Node) bool { return n.Image() == lab.Real }) {
+		syscall.Sync()
+	}
 	for _, n := range nodes {
 		if !n.Up() {
 			if err := n.Boot(); err != nil {
