@@ -70,7 +70,7 @@ func perGroupObstacle(cfg *settings.Config, p *roster.Peer) (why string, known b
 	return "", true
 }
 
-// choosePolicy changes the policy of two nodes when the other one is needed and no handover is under way. The change moves
+// choosePolicy changes the policy of two nodes when a different policy is needed and no handover is under way. The change moves
 // no group.
 func (n *Node) choosePolicy() {
 	k, perGroup := n.policy.Policy.(*pergroup.Policy)
