@@ -63,13 +63,19 @@ var managedDirs = map[string]string{"StateDirectory": "/var/lib/", "CacheDirecto
 // installedDirs hold programs and their configuration. A file elsewhere on a command line is more likely an output.
 var installedDirs = []string{"/usr", "/opt", "/etc", "/srv", "/home", "/root", "/var/www"}
 
-var execProperty = regexp.MustCompile(`^\{ path=(.*?) ; argv\[\]=(.*) ; ignore_errors=no `)
+var execProperty = regexp.MustCompile(`^\{ path=(.*?) ; argv\[\]=(.*) ; ignore_errors=(yes|no) `)
 
-var commandLine = regexp.MustCompile(` ; argv\[\]=(.*) ; ignore_errors=`)
+// output matches the file that a download, a redirection or a copy writes.
+var output = regexp.MustCompile(`(?:\b(?:curl|wget) [^;&|]*-(?:[a-zA-Z]*[oO] |output(?:-document)?[ =])|> ?|(?:^|[ /])(?:cp|scp|rsync|install|ln|mv) [^;&|>]* )(/[^ ;&|]+)`)
 
-// mayCreate reports whether a command with these arguments may create the script, as a download or a copy does.
-func mayCreate(arguments []string, script string) bool {
-	return scriptArgument.MatchString(script) && slices.Contains(arguments, script)
+// createdScripts returns the scripts that a command line is known to create. Naming one, as chmod does, is not enough.
+func createdScripts(command string) (scripts []string) {
+	for _, m := range output.FindAllStringSubmatch(command, -1) {
+		if scriptArgument.MatchString(m[1]) {
+			scripts = append(scripts, m[1])
+		}
+	}
+	return scripts
 }
 
 // Parse reads lines of systemctl show. It leaves out what the unit marks as optional, and what systemd creates.
@@ -79,9 +85,8 @@ func Parse(unit string, lines []string) (list []Need) {
 	for _, line := range lines {
 		name, value, _ := strings.Cut(line, "=")
 		values[name] = value
-		if exec := commandLine.FindStringSubmatch(value); exec != nil && name == "ExecStartPre" {
-			words := strings.Fields(exec[1])
-			prepared = append(prepared, words[min(2, len(words)):]...) // The second word may be the script that it runs.
+		if exec := execProperty.FindStringSubmatch(value); exec != nil && name == "ExecStartPre" {
+			prepared = append(prepared, createdScripts(exec[2])...)
 		}
 		for dir := range strings.FieldsSeq(value) {
 			if managedDirs[name] != "" {
@@ -102,10 +107,10 @@ func Parse(unit string, lines []string) (list []Need) {
 		exec := execProperty.FindStringSubmatch(value)
 		file, required := strings.CutSuffix(value, " (ignore_errors=no)")
 		switch {
-		case exec != nil:
+		case exec != nil && exec[3] == "no":
 			add(Program, exec[1])
 			for word := range strings.FieldsSeq(exec[2]) {
-				if word = word[strings.IndexByte(word, '=')+1:]; word != exec[1] && Within(word, installedDirs...) && !mayCreate(prepared, word) {
+				if word = word[strings.IndexByte(word, '=')+1:]; word != exec[1] && Within(word, installedDirs...) && !slices.Contains(prepared, word) {
 					add(Argument, word)
 				}
 			}

@@ -49,6 +49,23 @@ func TestNeedsOfAUnit(t *testing.T) {
 	}
 }
 
+func TestAScriptIsNeededUnlessTheUnitCreatesIt(t *testing.T) {
+	for command, want := range map[string]bool{
+		"/bin/chmod +x /opt/notes.py":                    true,
+		"test -f /opt/notes.py":                          true,
+		"cp -p /opt/notes.py /var/backups/":              true,
+		"sh -c cp a /tmp/b && chmod +x /opt/notes.py":    true,
+		"/usr/bin/install -m755 /srv/a /opt/notes.py":    false,
+		"wget -qO /opt/notes.py http://192.0.2.1/":       false,
+		"sh -c generate >/opt/notes.py; echo has worked": false,
+	} {
+		list := needs.Parse("u", strings.Split(strings.Replace(shown, "[]=/opt/optional", "[]="+command, 1), "\n"))
+		if got := slices.ContainsFunc(list, func(n needs.Need) bool { return n.Name == "/opt/notes.py" }); got != want {
+			t.Errorf("after %q: needed is %v", command, got)
+		}
+	}
+}
+
 func TestAScriptNeedsItsInterpreter(t *testing.T) {
 	out := function(t, t.TempDir(), "facts", "", `printf '#!/bin/sh\n' >0; printf '#!/no/such\n' >1; printf '#! /usr/bin/env no-such\n' >2; chmod +x 0 1 2; : >3
 for i in 0 1 2 3 4; do lacks $i program "$PWD/$i"; done; lacks 5 program sh; lacks 6 user root; lacks 7 directory 3`)
