@@ -204,7 +204,8 @@ func (b *builder) read(r Record) {
 	switch {
 	case dead.MatchString(text):
 		m := dead.FindStringSubmatch(text)
-		if b.down[m[1]] = true; b.left[m[1]] {
+		repeated := b.down[m[1]] && r.At.Sub(b.reloaded[r.Node]) <= atOnce // A reloaded daemon logs what its predecessor knew.
+		if b.down[m[1]] = true; repeated || b.left[m[1]] {
 			return
 		}
 		b.because(r, m[1]+sentNothing+": "+r.Node+declaredDead, m[1]+" dies")

@@ -29,6 +29,17 @@ func TestOutageIncludesAFailedStartOnTheStandby(t *testing.T) {
 	}
 }
 
+func TestReloadBesideADeadPeerIsNoFailover(t *testing.T) {
+	lines := []string{"0 a node b: is dead", "60 a Heartbeat restart triggered.", "61 a Configuration validated. Starting heartbeat",
+		"62 a node b: is dead", "62 a Running systemctl start db"}
+	if e := lastEpisode(lines...); e.Cause != "heartbeat was reloaded on a" || e.Lost {
+		t.Errorf("the peer was dead before: %+v", e)
+	}
+	if e := lastEpisode(lines[1:]...); e.Event != "b dies" {
+		t.Errorf("the peer was alive before: %+v", e)
+	}
+}
+
 func TestSlowReloadIsNoStart(t *testing.T) {
 	e := lastEpisode("0 a Heartbeat restart triggered.", "90 a Configuration validated. Starting heartbeat", "91 b Heartbeat restart on node a")
 	if e.Cause != "heartbeat was reloaded on a" {
