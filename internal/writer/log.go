@@ -42,6 +42,9 @@ func (l *Log) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// StartSync has the lines so far written to the disk. It neither waits nor reports a failure.
+func (l *Log) StartSync() { Submit(Request{Op: opSyncLog, File: durable.File{Path: l.Path}}) }
+
 // Close closes the file. The next Write opens it again.
 func (l *Log) Close() { _ = l.send(opCloseLog, nil) }
 

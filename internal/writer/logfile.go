@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"syscall"
 	"time"
 )
@@ -80,6 +81,20 @@ func (w *logFile) Close() {
 		_ = w.f.Close()
 		w.f = nil
 	}
+}
+
+// syncLog also syncs the directory, because the file may be new.
+func syncLog(path string) error {
+	for _, name := range []string{path, filepath.Dir(path)} {
+		f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOCTTY, 0)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(f.Sync(), f.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func identity(st os.FileInfo) (dev, ino uint64, ok bool) {

@@ -116,6 +116,8 @@ func (qs *queues) perform(r Request) error {
 	switch r.Op {
 	case opAppend, opCloseLog:
 		return qs.log(r)
+	case opSyncLog:
+		return syncLog(r.File.Path)
 	case OpReadAt:
 		return readAt(r)
 	case opTrial:

@@ -32,6 +32,7 @@ const (
 	opTrial    Op = "trial"
 	opQuickTry Op = "quick trial"
 	opAppend   Op = "append"
+	opSyncLog  Op = "sync"
 	opCloseLog Op = "close"
 )
 

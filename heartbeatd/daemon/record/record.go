@@ -1,7 +1,7 @@
 // Package record keeps the few lines of the log that tell what a node decided, each cause with a number and with the cluster as
 // it was before. hb_timeline and hb_sim --replay read them, wherever the log itself goes and however soon it is rotated.
 //
-// No decision depends on the record: nobody waits for it, and it is not synced.
+// No decision depends on the record, so nobody waits for it.
 package record
 
 import (
@@ -21,6 +21,7 @@ const (
 	maxWaiting = 1024      // lines; further ones are dropped while the disk stands still
 	maxReasons = 12        // lines after a cause, so that a flood of warnings does not push the past out
 	closeLimit = time.Second
+	syncDelay  = 2 * time.Second // One sync covers the lines of a failover, and does not compete with its first steps.
 )
 
 // Keeper writes the record. A nil Keeper keeps nothing.
@@ -40,6 +41,7 @@ type Keeper struct {
 	reasons    int  // how many may still follow it
 	torn       bool // the file may end in the middle of a line
 	failing    bool
+	syncDue    <-chan time.Time // It is nil while no line waits for a sync.
 }
 
 type line struct {
@@ -107,6 +109,9 @@ func (k *Keeper) run() {
 			if len(k.lines) == 0 {
 				k.reportDropped()
 			}
+		case <-k.syncDue:
+			k.syncDue = nil
+			k.file.StartSync()
 		case <-k.end:
 			for len(k.lines) > 0 {
 				k.keep(<-k.lines)
@@ -149,6 +154,9 @@ func (k *Keeper) keep(l line) {
 		e.Why = true
 	case part == timeline.Idle:
 		return
+	}
+	if k.syncDue == nil {
+		k.syncDue = time.After(syncDelay)
 	}
 	err := k.write(e)
 	if err != nil && !k.failing {

@@ -6,8 +6,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/testkit"
 )
 
 const death = "node b: is dead"
@@ -25,6 +29,31 @@ func life(path string, warn func(string, ...any), v *cluster.View, texts ...stri
 	<-k.done
 	data, _ := os.ReadFile(path)
 	return regexp.MustCompile(`"time":"[^"]+",`).ReplaceAllString(string(data), "")
+}
+
+// Linux itself keeps a page dirty for 30 s, and a second failure often follows sooner.
+func TestEachEventReachesTheDisk(t *testing.T) {
+	f, err := os.Create(filepath.Join(t.TempDir(), "r"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = f.Close() }()
+	var pages unix.Cachestat_t
+	measure := func() error { return unix.Cachestat(uint(f.Fd()), &unix.CachestatRange{}, &pages, 0) }
+	if err := measure(); err != nil {
+		t.Skip("cachestat needs Linux 6.5: ", err)
+	}
+	k := Open(f.Name(), "a", t.Errorf)
+	defer k.Close()
+	for i := range 2 {
+		k.Said(death)
+		if err := testkit.Wait(20*time.Second, "the line is written back", func() bool {
+			data, _ := os.ReadFile(f.Name())
+			return strings.Count(string(data), death) > i && measure() == nil && pages.Dirty == 0
+		}); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // TestFormat: later versions have to read these lines.
