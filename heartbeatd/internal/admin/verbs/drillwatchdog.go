@@ -46,7 +46,7 @@ func runWatchdogDrill(ctx context.Context, c *call) error {
 		return d.failure(err)
 	}
 	d.Printf("Passed: %s.", d.result.Finding())
-	d.Printf("To test the watchdog of %s, switch its groups over with \"hb move\", and run this drill on %s.", d.Local, d.peer)
+	d.Printf("If the watchdog of %s is still untested, switch its groups over with \"hb move\", and run this drill on %s.", d.Local, d.peer)
 	return nil
 }
 

@@ -196,7 +196,7 @@ func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem, usu
 	case slices.ContainsFunc(effects, f.recovers):
 		return []Step{{"The failover is under way. To watch it", "hb mon", f.Node}}
 	case n.Left, n.Maintenance != nil && n.Maintenance.Left:
-		return []Step{{"Unless " + n.Name + " is rebooting, run there", startCommand, n.Name}}
+		return []Step{{"If " + n.Name + " is on and not rebooting, run there", startCommand, n.Name}}
 	case n.Name == f.partner() && slices.ContainsFunc(f.Mirrors, cluster.MirrorView.Connected),
 		hasTrait(effects, problem.MayRun):
 		return []Step{{n.Name + " may be running. Check the network, and run there", "hb status", n.Name}}

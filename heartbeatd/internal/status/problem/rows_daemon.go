@@ -76,7 +76,7 @@ This kind and the next four say why the local daemon gives no status.`,
 	{
 		Kind: "daemon_not_running", Severity: Critical, Traits: OwnWords | LeftByVerb, Runbook: "heartbeat-is-not-running",
 		Next: []Step{
-			{Text: "To start it, run on {subject}", Command: "systemctl start heartbeat", On: "{subject}"},
+			{Text: "Unless {subject} is still booting, run there", Command: "systemctl start heartbeat", On: "{subject}"},
 			{Text: "If it does not start", Command: "hb check", On: "{subject}"},
 		},
 		Manual: "heartbeat is not running.",
