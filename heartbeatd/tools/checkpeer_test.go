@@ -150,6 +150,6 @@ func TestDifferentSecretsAreCalledSo(t *testing.T) {
 	}
 	a, b := node("serv-a", "one"), node("serv-b", "two")
 	if got := fileFindings(a, b, "serv-b", "serv-b"); len(got) != 1 || !strings.Contains(got[0].Text, "have different secrets") {
-		t.Errorf("hb_check: %+v", got)
+		t.Errorf("hb check: %+v", got)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"example.org/classicha.git/internal/redact"
 )
 
-var cleanupUsageText = `usage: hb_cleanup [RESOURCE]
+var cleanupUsageText = `usage: hb cleanup [RESOURCE]
 Clears the recorded failures of resources on all nodes. A group that left a node after a failure may then run
 there again. RESOURCE is the resource as written in haresources, or the name of its script; the default is all.
 The name of a group stands for all resources of the group.
@@ -29,17 +29,17 @@ const (
 
 // HbCleanup is hb_cleanup [RESOURCE]. args is without the program's name. It returns the exit code.
 func HbCleanup(args []string, stdout, stderr io.Writer) int {
-	return asking("hb_cleanup", cleanupUsageText, args, stdout, stderr, cleanupCommand)
+	return asking("hb cleanup", cleanupUsageText, args, stdout, stderr, cleanupCommand)
 }
 
 func cleanupCommand(socket string, words []string, stdout, stderr io.Writer) int {
 	resource := ""
 	switch {
 	case len(words) > 1:
-		_, _ = fmt.Fprintf(stderr, "hb_cleanup: unexpected argument %q; name one resource, or none for all\n", words[1])
+		_, _ = fmt.Fprintf(stderr, "hb cleanup: unexpected argument %q; name one resource, or none for all\n", words[1])
 		return askUsage
 	case len(words) == 1 && (words[0] == "" || strings.ContainsAny(words[0], " \t\r\n\v\f")): // a variable that is not set does not mean all
-		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %q is not a valid resource name; give one resource as written in haresources, or none for all\n", words[0])
+		_, _ = fmt.Fprintf(stderr, "hb cleanup: %q is not a valid resource name; give one resource as written in haresources, or none for all\n", words[0])
 		return askUsage
 	case len(words) == 1:
 		resource = words[0]
@@ -48,9 +48,9 @@ func cleanupCommand(socket string, words []string, stdout, stderr io.Writer) int
 	done, err := ctl.Cleanup(ctx, socket, resource)
 	switch {
 	case err != nil:
-		return unanswered("hb_cleanup", socket, err, stderr)
+		return unanswered("hb cleanup", socket, err, stderr)
 	case done.Unknown:
-		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %q is not a resource in haresources%s\n", redact.Word(resource), knownResources(ctx, socket))
+		_, _ = fmt.Fprintf(stderr, "hb cleanup: %q is not a resource in haresources%s\n", redact.Word(resource), knownResources(ctx, socket))
 		return askUsage
 	case len(done.Forgotten) == 0:
 		_, _ = fmt.Fprintln(stdout, "no failures are recorded")

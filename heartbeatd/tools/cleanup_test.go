@@ -50,12 +50,12 @@ func TestHbCleanup(t *testing.T) {
 		{nil, 0, two + "mysql: may run on serv-b again\n", "", []string{"cleanup"}},
 		{[]string{"apache2"}, 0, two, "", []string{"cleanup", "apache2"}},
 		{[]string{"10.0.0.3"}, 1, "no failures are recorded\n", "", []string{"cleanup", "10.0.0.3"}},
-		{[]string{"apche2"}, 2, "", "hb_cleanup: \"apche2\" is not a resource in haresources; the resources are 10.0.0.3, apache2, mysql\n", []string{"cleanup", "apche2"}},
-		{[]string{"refused"}, 3, "", "hb_cleanup: only root may run this command\n", []string{"cleanup", "refused"}},
-		{[]string{""}, 2, "", "hb_cleanup: \"\" is not a valid resource name; give one resource as written in haresources, or none for all\n", nil},
-		{[]string{"a b"}, 2, "", "hb_cleanup: \"a b\" is not a valid resource name; give one resource as written in haresources, or none for all\n", nil},
-		{[]string{"apache2", "mysql"}, 2, "", "hb_cleanup: unexpected argument \"mysql\"; name one resource, or none for all\n", nil},
-		{[]string{"-x"}, 2, "", "hb_cleanup: invalid option -- 'x'\nTry 'hb_cleanup --help'.\n", nil},
+		{[]string{"apche2"}, 2, "", "hb cleanup: \"apche2\" is not a resource in haresources; the resources are 10.0.0.3, apache2, mysql\n", []string{"cleanup", "apche2"}},
+		{[]string{"refused"}, 3, "", "hb cleanup: only root may run this command\n", []string{"cleanup", "refused"}},
+		{[]string{""}, 2, "", "hb cleanup: \"\" is not a valid resource name; give one resource as written in haresources, or none for all\n", nil},
+		{[]string{"a b"}, 2, "", "hb cleanup: \"a b\" is not a valid resource name; give one resource as written in haresources, or none for all\n", nil},
+		{[]string{"apache2", "mysql"}, 2, "", "hb cleanup: unexpected argument \"mysql\"; name one resource, or none for all\n", nil},
+		{[]string{"-x"}, 2, "", "hb cleanup: invalid option -- 'x'\nTry 'hb cleanup --help'.\n", nil},
 		{[]string{"-h"}, 0, cleanupUsageText, "", nil},
 	} {
 		asked = nil
@@ -67,10 +67,10 @@ func TestHbCleanup(t *testing.T) {
 	}
 	var out, errs bytes.Buffer
 	code := HbCleanup([]string{"--socket", filepath.Join(t.TempDir(), "ctl")}, &out, &errs)
-	if want := "hb_cleanup: heartbeat is not running on this machine\n"; code != 3 || out.Len() > 0 || errs.String() != want {
+	if want := "hb cleanup: heartbeat is not running on this machine\n"; code != 3 || out.Len() > 0 || errs.String() != want {
 		t.Errorf("no daemon: exit %d, %q %q, want 3 and %q", code, out.String(), errs.String(), want)
 	}
-	if !strings.HasPrefix(cleanupUsageText, "usage: hb_cleanup") {
+	if !strings.HasPrefix(cleanupUsageText, "usage: hb cleanup") {
 		t.Error("the usage does not begin with it")
 	}
 }

@@ -47,7 +47,7 @@ const (
 func HbConvert(args []string, m convert.Machine, stdin io.Reader, stdout, stderr io.Writer) int {
 	var opt convert.Options
 	dir := ""
-	p := convertOptions.Command("hb_convert", convertUsageText, args, stdout, stderr)
+	p := convertOptions.Command("hb convert", convertUsageText, args, stdout, stderr)
 	for o := range p.Options {
 		switch {
 		case o.Short == 'd':
@@ -74,7 +74,7 @@ func HbConvert(args []string, m convert.Machine, stdin io.Reader, stdout, stderr
 		return p.Refuse("%v", err)
 	}
 	for _, o := range odd {
-		_, _ = fmt.Fprintf(stderr, "hb_convert: %s\n", redact.Text(fmt.Sprint(o)))
+		_, _ = fmt.Fprintf(stderr, "hb convert: %s\n", redact.Text(fmt.Sprint(o)))
 	}
 	files, left := cluster.Files(m)
 	if dir == "" {

@@ -40,10 +40,10 @@ var drillOptions = getopt.Table{
 	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
 }
 
-var drillUsageText = `usage: hb_drill [--url=URL | --tcp=[HOST:]PORT] [--wait=TIME] [--back] [-y] [GROUP]
-       hb_drill --standby [--quick] [--confirm] [--json] [--forget] [GROUP]
+var drillUsageText = `usage: hb drill [--url=URL | --tcp=[HOST:]PORT] [--wait=TIME] [--back] [-y] [GROUP]
+       hb drill --standby [--quick] [--confirm] [--json] [--forget] [GROUP]
 Tests a switchover. Run it on the standby: this node takes a group over from the peer and reports the outage.
-Without -y, hb_drill only checks that the cluster is ready. GROUP is a group's name, or a resource or virtual IP that only it has.
+Without -y, hb drill only checks that the cluster is ready. GROUP is a group's name, or a resource or virtual IP that only it has.
 With --standby, nothing moves: this node starts and checks an isolated copy of the group on a snapshot of its data.
 To test the fence devices or the watchdog, see "hb help drill".
 
@@ -90,7 +90,7 @@ func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int 
 	var yes, back, standby bool
 	var standbyOptions []string
 	switchoverOption := ""
-	p := drillOptions.Command("hb_drill", drillUsageText, args, stdout, stderr)
+	p := drillOptions.Command("hb drill", drillUsageText, args, stdout, stderr)
 	for o := range p.Options {
 		if slices.Contains([]string{"url", "tcp", "wait", "back"}, o.Long) {
 			switchoverOption = o.Long
@@ -140,7 +140,7 @@ func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int 
 	d.ctx = ctx
 	v, err := ctl.View(ctx, d.socket)
 	if err != nil {
-		_, _ = fmt.Fprintf(stderr, "hb_drill: %s\n", hbmonSentence(hbmonOptions{socket: d.socket}, err))
+		_, _ = fmt.Fprintf(stderr, "hb drill: %s\n", hbmonSentence(hbmonOptions{socket: d.socket}, err))
 		return drillNot
 	}
 	if standby {
@@ -298,7 +298,7 @@ func (d *drill) run(back bool) int {
 	text := "outage: " + away
 	if back {
 		if away, err = d.move(false); err != nil {
-			_, _ = fmt.Fprintf(d.stderr, "hb_drill: switching back failed: %v\n", err)
+			_, _ = fmt.Fprintf(d.stderr, "hb drill: switching back failed: %v\n", err)
 			return drillFailed
 		}
 		text += "; outage when switching back: " + away
@@ -309,15 +309,15 @@ func (d *drill) run(back bool) int {
 
 // home sends the group back after a failure.
 func (d *drill) home(why error) int {
-	_, _ = fmt.Fprintf(d.stderr, "hb_drill: %v\n", why)
+	_, _ = fmt.Fprintf(d.stderr, "hb drill: %v\n", why)
 	if d.ctx.Err() != nil {
 		return drillFailed
 	}
 	d.ask = nil
 	if _, err := d.move(false); err != nil {
-		_, _ = fmt.Fprintf(d.stderr, "hb_drill: switching the group back failed too: %v; check hb mon\n", err)
+		_, _ = fmt.Fprintf(d.stderr, "hb drill: switching the group back failed too: %v; check hb mon\n", err)
 	} else {
-		_, _ = fmt.Fprintln(d.stderr, "hb_drill: the group was switched back")
+		_, _ = fmt.Fprintln(d.stderr, "hb drill: the group was switched back")
 	}
 	return drillFailed
 }

@@ -46,7 +46,7 @@ func (d *drill) onStandby(v cluster.View, places CheckPlaces, options []string) 
 	label, shown, stored := v.Groups[group].Label(), drillstate.FileOf(places.Run, g), drillstate.FileOf(places.State, g)
 	if s.has("forget") {
 		if err := errors.Join(shown.Forget(), stored.Forget()); err != nil {
-			return fail(d.stderr, "hb_drill", err)
+			return fail(d.stderr, "hb drill", err)
 		}
 		s.show("The last result of " + label + " on " + v.Node + " is forgotten.")
 		return drillWell

@@ -69,12 +69,12 @@ func TestFIFOCommands(t *testing.T) {
 		{"hb_standby foreign", "t=ask_resources rsc_hold=foreign info=me", 0, "", "Going standby [foreign].\n"},
 		{"hb_standby local", "t=ask_resources rsc_hold=local info=me", 0, "", "Going standby [local].\n"},
 		{"hb_standby failback", "t=ask_resources rsc_hold=foreign info=me", 0, "", "Going standby [foreign].\n"},
-		{"hb_standby bogus", "", 1, "/usr/share/heartbeat/hb_standby: wrong resources(bogus).\nusage:\n", standbyUsage + noName("hb_standby")},
+		{"hb_standby bogus", "", 1, "/usr/share/heartbeat/hb_standby: wrong resources(bogus).\nusage:\n", standbyUsage + noName("hb standby")},
 		{"hb_standby all all", "", 1, "/usr/share/heartbeat/hb_standby: too many arguments\nusage:\n", standbyUsage},
 		{"hb_standby --help", "", 0, "usage:\n" + standbyUsage + fmt.Sprintf(switchoverText, "from this node to the peer"), ""},
 		{"hb_takeover", "t=hb_takeover rsc_hold=all", 0, "", ""},
 		{"hb_takeover failback", "t=hb_takeover rsc_hold=failback", 0, "", ""},
-		{"hb_takeover bogus", "", 1, "/usr/share/heartbeat/hb_takeover: wrong resources(bogus).\nusage:\n", takeoverUsage + noName("hb_takeover")},
+		{"hb_takeover bogus", "", 1, "/usr/share/heartbeat/hb_takeover: wrong resources(bogus).\nusage:\n", takeoverUsage + noName("hb takeover")},
 		{"hb_takeover --help", "", 0, "usage:\n" + takeoverUsage + fmt.Sprintf(switchoverText, "from the peer to this node"), ""},
 		{"hb_addnode a b", "t=addnode nodelist=a|b", 0, "", "hb_addnode" + ignoredRequest},
 		{"hb_addnode", "", 1, "usage: hb_addnode <node> <node> ...\n", ""},
@@ -135,7 +135,7 @@ func TestNoDaemon(t *testing.T) {
 	for _, state := range []string{"no FIFO", "FIFO without reader"} {
 		var stdout, stderr bytes.Buffer
 		code := HbStandby(nil, &stdout, &stderr)
-		want := "hb_standby: heartbeat is not running on this machine (nothing reads " + path + "): start it first\n"
+		want := "hb standby: heartbeat is not running on this machine (nothing reads " + path + "): start it first\n"
 		if code != 1 || stderr.String() != want {
 			t.Errorf("%s: %d %q, want 1 %q", state, code, stderr.String(), want)
 		}

@@ -40,7 +40,7 @@ type CheckPlaces struct{ Conf, State, Run string }
 func HbCheck(args []string, at CheckPlaces, stdin io.Reader, stdout, stderr io.Writer) int {
 	dir, ask, asJSON, try, yes := at.Conf, false, false, false, false
 	var peers []string
-	p := checkOptions.Parse("hb_check", args)
+	p := checkOptions.Parse("hb check", args)
 	p.Stderr = stderr
 	for o, ok := p.Next(); ok; o, ok = p.Next() {
 		switch {
@@ -65,15 +65,15 @@ func HbCheck(args []string, at CheckPlaces, stdin io.Reader, stdout, stderr io.W
 		}
 	}
 	if words := p.Operands(); len(words) > 0 {
-		_, _ = fmt.Fprintf(stderr, "hb_check: unexpected argument %q; use --peer %s for a node, or -C %s for a directory\n%s", words[0], words[0], words[0], checkUsageText)
+		_, _ = fmt.Fprintf(stderr, "hb check: unexpected argument %q; use --peer %s for a node, or -C %s for a directory\n%s", words[0], words[0], words[0], checkUsageText)
 		return 2
 	}
 	switch {
 	case ask && os.Geteuid() != 0:
-		_, _ = fmt.Fprintln(stderr, "hb_check: --fence: only root may use the fence devices")
+		_, _ = fmt.Fprintln(stderr, "hb check: --fence: only root may use the fence devices")
 		return 2
 	case try && os.Geteuid() != 0:
-		_, _ = fmt.Fprintln(stderr, "hb_check: --scripts: only root may start services")
+		_, _ = fmt.Fprintln(stderr, "hb check: --scripts: only root may start services")
 		return 2
 	}
 	state := ""
@@ -103,7 +103,7 @@ func HbCheck(args []string, at CheckPlaces, stdin io.Reader, stdout, stderr io.W
 func checkJSON(dir string, stdout, stderr io.Writer, more ...Finder) int {
 	found, host, err := findings(dir, more...)
 	if err != nil {
-		_, _ = fmt.Fprintf(stderr, "hb_check: %v\n", err)
+		_, _ = fmt.Fprintf(stderr, "hb check: %v\n", err)
 		return 2
 	}
 	type finding struct {
@@ -121,7 +121,7 @@ func checkJSON(dir string, stdout, stderr io.Writer, more ...Finder) int {
 		out.Findings = append(out.Findings, finding{f.Level.String(), f.Pos.String(), f.Text, f.Remedy})
 	}
 	if err := json.NewEncoder(stdout).Encode(out); err != nil {
-		_, _ = fmt.Fprintf(stderr, "hb_check: printing the findings: %v\n", err)
+		_, _ = fmt.Fprintf(stderr, "hb check: printing the findings: %v\n", err)
 		return 2
 	}
 	return found.ExitCode()

@@ -101,13 +101,13 @@ func HbMon(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 
 func hbmonParse(args []string, stdout, stderr io.Writer) (o hbmonOptions, exit int, done bool) {
 	o = hbmonOptions{colour: "auto", socket: config.ControlSocket}
-	p := hbmonTable.Parse("hb_mon", args)
+	p := hbmonTable.Parse("hb mon", args)
 	p.Stderr = stderr
 	bad := func(format string, a ...any) (hbmonOptions, int, bool) {
 		if format != "" {
-			fmt.Fprintf(stderr, "hb_mon: "+format+"\n", a...)
+			fmt.Fprintf(stderr, "hb mon: "+format+"\n", a...)
 		}
-		fmt.Fprintln(stderr, "Try 'hb_mon --help'.")
+		fmt.Fprintln(stderr, "Try 'hb mon --help'.")
 		if hbmonIsPlugin(args) {
 			return o, pluginUnknown, true
 		}
@@ -234,7 +234,7 @@ func hbmonJSON(o hbmonOptions, stdout, stderr io.Writer) int {
 var errHbmonOutput = errors.New("the output was closed")
 
 func hbmonFail(o hbmonOptions, err error, stderr io.Writer) int {
-	fmt.Fprintf(stderr, "hb_mon: %s\n", hbmonSentence(o, err))
+	fmt.Fprintf(stderr, "hb mon: %s\n", hbmonSentence(o, err))
 	return hbmonNotRunning
 }
 

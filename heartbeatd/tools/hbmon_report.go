@@ -45,7 +45,7 @@ func hbmonStatus(o hbmonOptions, stdout io.Writer) int {
 // hbmonIsPlugin reports whether a command line has -s, before or after a mistake. A plugin must not answer wrong usage
 // with 2, which Nagios reads as CRITICAL.
 func hbmonIsPlugin(args []string) bool {
-	p := hbmonTable.Parse("hb_mon", args)
+	p := hbmonTable.Parse("hb mon", args)
 	p.Stderr = io.Discard
 	for opt, ok := p.Next(); ok; opt, ok = p.Next() {
 		if opt.Err == nil && opt.Short == 's' {

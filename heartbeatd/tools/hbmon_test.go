@@ -126,7 +126,7 @@ func TestHbMonNotRunning(t *testing.T) {
 	for _, mode := range []string{"-1", "-j", "-jw"} {
 		var out, errs bytes.Buffer
 		code := HbMon([]string{"--socket", filepath.Join(t.TempDir(), "ctl"), mode}, nil, &out, &errs)
-		if want := "hb_mon: heartbeat is not running on this machine\n"; code != 1 || out.Len() != 0 || errs.String() != want {
+		if want := "hb mon: heartbeat is not running on this machine\n"; code != 1 || out.Len() != 0 || errs.String() != want {
 			t.Errorf("%s: exit %d, %q %q, want 1 and %q", mode, code, out.String(), errs.String(), want)
 		}
 	}
@@ -141,7 +141,7 @@ func TestHbMonNotRunning(t *testing.T) {
 func TestHbMonWrongUsageIsUnknownForNagios(t *testing.T) {
 	for _, args := range [][]string{{"-s", "-1"}, {"-sw"}, {"-Z", "-s"}, {"--status", "extra"}} {
 		var out, errs bytes.Buffer
-		if code := HbMon(args, nil, &out, &errs); code != 3 || !strings.HasPrefix(errs.String(), "hb_mon: ") {
+		if code := HbMon(args, nil, &out, &errs); code != 3 || !strings.HasPrefix(errs.String(), "hb mon: ") {
 			t.Errorf("%q: exit code %d, %q; want 3 and an error message", args, code, errs.String())
 		}
 	}
@@ -150,7 +150,7 @@ func TestHbMonWrongUsageIsUnknownForNagios(t *testing.T) {
 func TestHbMonUsage(t *testing.T) {
 	for _, args := range [][]string{{"-Z"}, {"-1", "-j"}, {"-w"}, {"-i"}, {"-i", "x"}, {"-i", "0"}, {"-i", "NaN"}, {"-C", "blue"}, {"serv-a"}, {"--html="}, {"--html=x", "-j"}} {
 		var out, errs bytes.Buffer
-		if code := HbMon(args, nil, &out, &errs); code != 2 || out.Len() != 0 || !strings.HasPrefix(errs.String(), "hb_mon: ") {
+		if code := HbMon(args, nil, &out, &errs); code != 2 || out.Len() != 0 || !strings.HasPrefix(errs.String(), "hb mon: ") {
 			t.Errorf("%q: exit %d, %q %q, want 2 and a complaint", args, code, out.String(), errs.String())
 		}
 	}

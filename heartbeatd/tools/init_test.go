@@ -40,7 +40,7 @@ func TestHbInit(t *testing.T) {
 	if st, err := os.Stat(filepath.Join(dir, "authkeys")); err != nil || st.Mode() != 0o600 {
 		t.Errorf("authkeys: %v %v", st, err)
 	}
-	start(2, "hb_init: there is no terminal to ask for confirmation; add -y, or write to a new directory with -d DIR\n", all...)
+	start(2, "hb init: there is no terminal to ask for confirmation; add -y, or write to a new directory with -d DIR\n", all...)
 	start(0, written, append(all, "-y")...)
 	if old, _ := filepath.Glob(dir + "/authkeys.*"); len(old) != 1 || text(old[0]) != keys || text(filepath.Join(dir, "authkeys")) == keys {
 		t.Errorf("the old keys are not kept: %q", old)
@@ -49,12 +49,12 @@ func TestHbInit(t *testing.T) {
 	if st, err := os.Stat(filepath.Join(dir, "ha.cf")); err != nil || st.Mode() != 0o600 {
 		t.Errorf("ha.cf with a password: %v %v", st, err)
 	}
-	start(2, "hb_init: the argument of -d or --join is empty; give a name, or omit the option\n", append(all, "-y", "-d", "")...)
-	start(2, "hb_init: the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql), or begin without one (--vip=none)\n", pair...)
-	start(2, "hb_init: the cluster has no node; name each one, as in --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12\n")
-	start(2, "hb_init: --service: \"my web\" is not a valid service name, because it is empty or contains a space or a special character; use the name of its unit or resource script, such as postgresql\n", append(pair, "--service", "my web")...)
-	start(2, "hb_init: unexpected argument \"serv-a\"; name a node with --node=serv-a=ADDRESS, or a service with --service=serv-a\n", "serv-a")
-	start(2, "hb_init: --join copies the whole configuration from serv-a; remove --node\n", append(pair, "--join", "serv-a")...)
+	start(2, "hb init: the argument of -d or --join is empty; give a name, or omit the option\n", append(all, "-y", "-d", "")...)
+	start(2, "hb init: the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql), or begin without one (--vip=none)\n", pair...)
+	start(2, "hb init: the cluster has no node; name each one, as in --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12\n")
+	start(2, "hb init: --service: \"my web\" is not a valid service name, because it is empty or contains a space or a special character; use the name of its unit or resource script, such as postgresql\n", append(pair, "--service", "my web")...)
+	start(2, "hb init: unexpected argument \"serv-a\"; name a node with --node=serv-a=ADDRESS, or a service with --service=serv-a\n", "serv-a")
+	start(2, "hb init: --join copies the whole configuration from serv-a; remove --node\n", append(pair, "--join", "serv-a")...)
 	start(2, "cannot be combined with --join or -d\n", append(all, "--apply")...)
 	start(0, written, append(all, "-y", "--g=serv-b web")...)
 }
@@ -86,11 +86,11 @@ func TestInitJoin(t *testing.T) {
 		}
 	}
 	write(t, etc("serv-b", "ha.d", "ha.cf"), strings.Replace(pairHA, "serv-a ", "", 1))
-	join(1, "hb_init: serv-a is not a node in the ha.cf of serv-b (its nodes are serv-b); add \"node serv-a\" there and try again\n")
+	join(1, "hb init: serv-a is not a node in the ha.cf of serv-b (its nodes are serv-b); add \"node serv-a\" there and try again\n")
 	if err := os.Remove(etc("serv-b", "ha.d", "ha.cf")); err != nil {
 		t.Fatal(err)
 	}
-	join(1, "hb_init: serv-b has no configuration yet; run hb init there first, or run it here without --join\n")
+	join(1, "hb init: serv-b has no configuration yet; run hb init there first, or run it here without --join\n")
 }
 
 // terminal is a terminal, and the side at which a person sits.

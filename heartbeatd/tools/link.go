@@ -13,7 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 )
 
-var linkUsageText = `usage: hb_link [reset [LINK]]
+var linkUsageText = `usage: hb link [reset [LINK]]
 Shows each heartbeat link to the other nodes: its state, the number of lost packets, and the longest delay of a
 heartbeat. A link that goes down three times in ten minutes is marked FAULTY until it has been up for ten minutes.
 A FAULTY link stays in use.
@@ -33,27 +33,27 @@ const (
 
 // HbLink is hb_link [reset [LINK]]. args is without the program's name. It returns the exit code.
 func HbLink(args []string, stdout, stderr io.Writer) int {
-	return asking("hb_link", linkUsageText, args, stdout, stderr, linkCommand)
+	return asking("hb link", linkUsageText, args, stdout, stderr, linkCommand)
 }
 
 func linkCommand(socket string, words []string, stdout, stderr io.Writer) int {
 	ctx := context.Background()
 	switch {
 	case len(words) > 0 && words[0] != "reset":
-		_, _ = fmt.Fprintf(stderr, "hb_link: unexpected argument %q; use hb link or hb link reset\n", words[0])
+		_, _ = fmt.Fprintf(stderr, "hb link: unexpected argument %q; use hb link or hb link reset\n", words[0])
 		return askUsage
 	case len(words) > 2:
-		_, _ = fmt.Fprintf(stderr, "hb_link: unexpected argument %q; name one link, or none for all\n", words[2])
+		_, _ = fmt.Fprintf(stderr, "hb link: unexpected argument %q; name one link, or none for all\n", words[2])
 		return askUsage
 	case len(words) == 2 && (words[1] == "" || strings.ContainsAny(words[1], " \t\r\n\v\f")): // a variable that is not set does not mean all
-		_, _ = fmt.Fprintf(stderr, "hb_link: %q is not a valid link name; give its name in ha.cf, or no name for all links\n", words[1])
+		_, _ = fmt.Fprintf(stderr, "hb link: %q is not a valid link name; give its name in ha.cf, or no name for all links\n", words[1])
 		return askUsage
 	case len(words) > 0:
 		return linkReset(ctx, socket, strings.Join(words[1:], ""), stdout, stderr)
 	}
 	v, err := ctl.View(ctx, socket)
 	if err != nil {
-		return unanswered("hb_link", socket, err, stderr)
+		return unanswered("hb link", socket, err, stderr)
 	}
 	return linkTable(v, stdout)
 }
@@ -62,9 +62,9 @@ func linkReset(ctx context.Context, socket, link string, stdout, stderr io.Write
 	done, err := ctl.ResetLinks(ctx, socket, link)
 	switch {
 	case err != nil:
-		return unanswered("hb_link", socket, err, stderr)
+		return unanswered("hb link", socket, err, stderr)
 	case done.Unknown:
-		_, _ = fmt.Fprintf(stderr, "hb_link: unknown link %q%s\n", link, knownLinks(ctx, socket))
+		_, _ = fmt.Fprintf(stderr, "hb link: unknown link %q%s\n", link, knownLinks(ctx, socket))
 		return askUsage
 	case link == "":
 		link = "all links"

@@ -45,11 +45,11 @@ func TestHbLink(t *testing.T) {
 		{[]cluster.LinkView{{Name: "/dev/ttyS0", Status: "dead"}}, nil, 1, "/dev/ttyS0 serv-b down\n", ""},
 		{nil, []string{"reset"}, 0, "all links: FAULTY marks and counters cleared\n", ""},
 		{nil, []string{"reset", "eth0"}, 0, "eth0: FAULTY marks and counters cleared\n", ""},
-		{[]cluster.LinkView{good}, []string{"reset", "eth9"}, 2, "", "hb_link: unknown link \"eth9\"; the links are eth0\n"},
-		{nil, []string{"eth0"}, 2, "", "hb_link: unexpected argument \"eth0\"; use hb link or hb link reset\n"},
-		{nil, []string{"reset", ""}, 2, "", "hb_link: \"\" is not a valid link name; give its name in ha.cf, or no name for all links\n"},
-		{nil, []string{"reset", "eth0", "eth1"}, 2, "", "hb_link: unexpected argument \"eth1\"; name one link, or none for all\n"},
-		{nil, []string{"-x"}, 2, "", "hb_link: invalid option -- 'x'\nTry 'hb_link --help'.\n"},
+		{[]cluster.LinkView{good}, []string{"reset", "eth9"}, 2, "", "hb link: unknown link \"eth9\"; the links are eth0\n"},
+		{nil, []string{"eth0"}, 2, "", "hb link: unexpected argument \"eth0\"; use hb link or hb link reset\n"},
+		{nil, []string{"reset", ""}, 2, "", "hb link: \"\" is not a valid link name; give its name in ha.cf, or no name for all links\n"},
+		{nil, []string{"reset", "eth0", "eth1"}, 2, "", "hb link: unexpected argument \"eth1\"; name one link, or none for all\n"},
+		{nil, []string{"-x"}, 2, "", "hb link: invalid option -- 'x'\nTry 'hb link --help'.\n"},
 		{nil, []string{"-h"}, 0, linkUsageText, ""},
 	} {
 		links = c.links

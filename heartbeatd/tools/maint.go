@@ -11,10 +11,10 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 )
 
-var maintUsageText = `usage: hb_maint [on [REASON] | off]
+var maintUsageText = `usage: hb maint [on [REASON] | off]
 Turns maintenance mode on or off for this node. In maintenance mode, heartbeat does not start, stop, monitor
-or take over anything on this node. The mode lasts until "hb_maint off", which starts the resources that
-the node holds and that are not running. Without an argument, hb_maint lists the nodes in maintenance mode.
+or take over anything on this node. The mode lasts until "hb maint off", which starts the resources that
+the node holds and that are not running. Without an argument, hb maint lists the nodes in maintenance mode.
 
 ` + askOptions.Help(24) + `
 Exit code: 0 success; 1 refused; 2 usage error; 3 heartbeat is not running or does not answer.
@@ -32,7 +32,7 @@ var maintPatience, maintAgain = time.Minute, 500 * time.Millisecond
 
 // HbMaint is hb_maint [on [REASON] | off]. args is without the program's name. It returns the exit code.
 func HbMaint(args []string, stdout, stderr io.Writer) int {
-	return asking("hb_maint", maintUsageText, args, stdout, stderr, maintCommand)
+	return asking("hb maint", maintUsageText, args, stdout, stderr, maintCommand)
 }
 
 func maintCommand(socket string, words []string, stdout, stderr io.Writer) int {
@@ -44,9 +44,9 @@ func maintCommand(socket string, words []string, stdout, stderr io.Writer) int {
 	case words[0] == "off" && len(words) == 1:
 		return maintain(socket, false, "", stdout, stderr)
 	case words[0] == "off":
-		_, _ = fmt.Fprintf(stderr, "hb_maint: unexpected argument %q; \"off\" takes no reason\n", words[1])
+		_, _ = fmt.Fprintf(stderr, "hb maint: unexpected argument %q; \"off\" takes no reason\n", words[1])
 	default:
-		_, _ = fmt.Fprintf(stderr, "hb_maint: unknown argument %q; use hb maint on [REASON] or hb maint off\n", words[0])
+		_, _ = fmt.Fprintf(stderr, "hb maint: unknown argument %q; use hb maint on [REASON] or hb maint off\n", words[0])
 	}
 	return askUsage
 }
@@ -56,7 +56,7 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 	for end := time.Now().Add(maintPatience); ; time.Sleep(maintAgain) {
 		var err error
 		if done, err = ctl.Maintain(context.Background(), socket, on, reason); err != nil {
-			return unanswered("hb_maint", socket, err, stderr)
+			return unanswered("hb maint", socket, err, stderr)
 		}
 		if unconfirmed := on && done.Unconfirmed && done.Refused == ""; !done.Busy && !unconfirmed || time.Now().After(end) {
 			break
@@ -64,13 +64,13 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 	}
 	switch {
 	case done.Refused != "":
-		_, _ = fmt.Fprintf(stderr, "hb_maint: %s\n", done.Refused)
+		_, _ = fmt.Fprintf(stderr, "hb maint: %s\n", done.Refused)
 		return maintNot
 	case done.Busy:
-		_, _ = fmt.Fprintln(stderr, "hb_maint: heartbeat is starting or stopping resources; try again when hb mon shows that it has finished")
+		_, _ = fmt.Fprintln(stderr, "hb maint: heartbeat is starting or stopping resources; try again when hb mon shows that it has finished")
 		return maintNot
 	case on && done.Unconfirmed:
-		_, _ = fmt.Fprintln(stderr, "hb_maint: this node is in maintenance, but the other nodes have not confirmed it: if heartbeat is stopped now, "+
+		_, _ = fmt.Fprintln(stderr, "hb maint: this node is in maintenance, but the other nodes have not confirmed it: if heartbeat is stopped now, "+
 			"no_quorum stops the services too; check the links with hb mon, then repeat hb maint on")
 		return maintNot
 	case !on && !done.Changed:
@@ -94,7 +94,7 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 func showMaintenance(socket string, stdout, stderr io.Writer) int {
 	v, err := ctl.View(context.Background(), socket)
 	if err != nil {
-		return unanswered("hb_maint", socket, err, stderr)
+		return unanswered("hb maint", socket, err, stderr)
 	}
 	none := true
 	for _, n := range v.Nodes {

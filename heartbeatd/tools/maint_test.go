@@ -63,17 +63,17 @@ func TestHbMaint(t *testing.T) {
 		{"on", serving, 0, on, ""},
 		{"on new disks", serving, 0, on, ""},
 		{"on slow", serving, 0, on, ""},
-		{"on unheard", serving, 1, "", "hb_maint: this node is in maintenance, but the other nodes have not confirmed it: if heartbeat is stopped now, " +
+		{"on unheard", serving, 1, "", "hb maint: this node is in maintenance, but the other nodes have not confirmed it: if heartbeat is stopped now, " +
 			"no_quorum stops the services too; check the links with hb mon, then repeat hb maint on\n"},
 		{"on soon", serving, 0, on, ""},
 		{"on old", serving, 0, on + "serv-b does not support maintenance mode (Heartbeat 3.0.6, or an earlier heartbeatd): hb_standby on that node has no effect, and if heartbeat is stopped here, the services stop too and serv-b takes them over\n", ""},
-		{"on never", serving, 1, "", "hb_maint: heartbeat is starting or stopping resources; try again when hb mon shows that it has finished\n"},
-		{"on stopping", serving, 1, "", "hb_maint: heartbeat is stopping\n"},
-		{"on as somebody", serving, 3, "", "hb_maint: only root may run this command\n"},
+		{"on never", serving, 1, "", "hb maint: heartbeat is starting or stopping resources; try again when hb mon shows that it has finished\n"},
+		{"on stopping", serving, 1, "", "hb maint: heartbeat is stopping\n"},
+		{"on as somebody", serving, 3, "", "hb maint: only root may run this command\n"},
 		{"off", serving, 0, "this node is not in maintenance\n", ""},
-		{"off now", serving, 2, "", "hb_maint: unexpected argument \"now\"; \"off\" takes no reason\n"},
-		{"yes", serving, 2, "", "hb_maint: unknown argument \"yes\"; use hb maint on [REASON] or hb maint off\n"},
-		{"-x", serving, 2, "", "hb_maint: invalid option -- 'x'\nTry 'hb_maint --help'.\n"},
+		{"off now", serving, 2, "", "hb maint: unexpected argument \"now\"; \"off\" takes no reason\n"},
+		{"yes", serving, 2, "", "hb maint: unknown argument \"yes\"; use hb maint on [REASON] or hb maint off\n"},
+		{"-x", serving, 2, "", "hb maint: invalid option -- 'x'\nTry 'hb maint --help'.\n"},
 		{"-h", serving, 0, maintUsageText, ""},
 		{"", serving, 0, "no node is in maintenance\n", ""},
 		{"", both, 1, "serv-a: in maintenance since Fri Dec 18 14:02:00 2026: new disks\nserv-b: in maintenance since Fri Dec 18 14:02:00 2026, heartbeat is stopped there\n", ""},
@@ -85,7 +85,7 @@ func TestHbMaint(t *testing.T) {
 		}
 	}
 	var out, errs bytes.Buffer
-	if code := HbMaint([]string{"--socket", filepath.Join(t.TempDir(), "ctl")}, &out, &errs); code != 3 || errs.String() != "hb_maint: heartbeat is not running on this machine\n" {
+	if code := HbMaint([]string{"--socket", filepath.Join(t.TempDir(), "ctl")}, &out, &errs); code != 3 || errs.String() != "hb maint: heartbeat is not running on this machine\n" {
 		t.Errorf("no daemon: exit %d, %q", code, errs.String())
 	}
 }

@@ -49,7 +49,7 @@ type agent struct{ class, name, path string }
 
 // HbRa is hb_ra. dir is the directory of the configuration. It returns the exit code.
 func HbRa(args []string, dir string, stdout, stderr io.Writer) int {
-	p := raOptions.Command("hb_ra", raUsageText, args, stdout, stderr)
+	p := raOptions.Command("hb ra", raUsageText, args, stdout, stderr)
 	for range p.Options { // it has none but -h
 	}
 	if p.Done {
@@ -153,7 +153,7 @@ func raInfo(dir, name string, stdout, stderr io.Writer) int {
 		}
 	}
 	if len(found) == 0 {
-		_, _ = fmt.Fprintf(stderr, "hb_ra: %q was not found on this machine; \"hb ra list\" shows what is available\n", name)
+		_, _ = fmt.Fprintf(stderr, "hb ra: %q was not found on this machine; \"hb ra list\" shows what is available\n", name)
 		return raNone
 	}
 	for _, a := range found {
@@ -279,7 +279,7 @@ func raManaged(dir string, stdout, stderr io.Writer) int {
 		}
 	}
 	if len(names) == 0 {
-		_, _ = fmt.Fprintf(stderr, "hb_ra: %s names no service\n", filepath.Join(dir, config.HaresourcesName))
+		_, _ = fmt.Fprintf(stderr, "hb ra: %s names no service\n", filepath.Join(dir, config.HaresourcesName))
 		return raNone
 	}
 	_, _ = fmt.Fprintln(stdout, strings.Join(names, "\n"))

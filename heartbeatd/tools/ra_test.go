@@ -32,10 +32,10 @@ func TestHbRa(t *testing.T) {
 		{"info Zebra", 0, "resource.d:Zebra  DIR/resource.d/Zebra  Zebra::COUNT\n    Zebra: stripes.\n\n      node1 Zebra::3\n"},
 		{"info ocf:mine:Herd", 0, "ocf:mine:Herd  DIR/ocf/mine/Herd  OCF::mine:Herd::ID::NAME=VALUE...\n    A herd\n    size                     How many (required)\n    where                    Place [here]\n"},
 		{"info Broken", 0, "ocf:mine:Broken  DIR/ocf/mine/Broken  OCF::mine:Broken::ID::NAME=VALUE...\n    its meta-data cannot be read: exit status 3\n"},
-		{"info Zebr", 1, "hb_ra: \"Zebr\" was not found on this machine; \"hb ra list\" shows what is available\n"},
+		{"info Zebr", 1, "hb ra: \"Zebr\" was not found on this machine; \"hb ra list\" shows what is available\n"},
 		{"managed", 0, "Zebra\n"},
-		{"list windows", 2, "hb_ra: unknown class \"windows\"; the classes are resource.d, lsb, systemd, ocf, stonith\n"},
-		{"", 2, "hb_ra: use hb ra list, hb ra info NAME or hb ra managed\n"},
+		{"list windows", 2, "hb ra: unknown class \"windows\"; the classes are resource.d, lsb, systemd, ocf, stonith\n"},
+		{"", 2, "hb ra: use hb ra list, hb ra info NAME or hb ra managed\n"},
 	} {
 		var out bytes.Buffer
 		if code := HbRa(strings.Fields(c.args), dir, &out, &out); code != c.code || strings.ReplaceAll(out.String(), dir, "DIR") != c.want {

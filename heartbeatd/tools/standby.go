@@ -29,19 +29,19 @@ func HbStandby(args []string, stdout, stderr io.Writer) int {
 		return 1
 	}
 	if err := request.check(class, stderr); err != nil {
-		return fail(stderr, "hb_standby", err)
+		return fail(stderr, "hb standby", err)
 	}
 	if class == "failback" {
 		class = "foreign"
 	}
 	f, err := openFIFO()
 	if err != nil {
-		return fail(stderr, "hb_standby", err)
+		return fail(stderr, "hb standby", err)
 	}
 	defer f.Close()
 	scriptLog("hb_standby", fmt.Sprintf("Going standby [%s].", class), stderr)
 	if err := writeMessage(f, message.New("t", "ask_resources", "rsc_hold", class, "info", "me")); err != nil {
-		return fail(stderr, "hb_standby", err)
+		return fail(stderr, "hb standby", err)
 	}
 	return 0
 }
@@ -67,10 +67,10 @@ func HbTakeover(args []string, stdout, stderr io.Writer) int {
 		return 1
 	}
 	if err := request.check(class, stderr); err != nil {
-		return fail(stderr, "hb_takeover", err)
+		return fail(stderr, "hb takeover", err)
 	}
 	if err := clusterMessage(message.New("t", "hb_takeover", "rsc_hold", class)); err != nil {
-		return fail(stderr, "hb_takeover", err)
+		return fail(stderr, "hb takeover", err)
 	}
 	return 0
 }

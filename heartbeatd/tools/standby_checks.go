@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
@@ -15,7 +16,7 @@ import (
 
 // switchover is a request of hb_standby or hb_takeover.
 type switchover struct {
-	command    string
+	command    string // Heartbeat's own texts have this name.
 	toThisNode bool
 	force      bool
 	socket     string
@@ -27,6 +28,9 @@ func newSwitchover(command string, args []string) (switchover, []string) {
 	rest := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "--force" })
 	return switchover{command: command, toThisNode: command == "hb_takeover", force: len(rest) < len(args), socket: config.ControlSocket}, rest
 }
+
+// verb is the prefix of our messages.
+func (s switchover) verb() string { return strings.Replace(s.command, "_", " ", 1) }
 
 // check returns why the daemon would drop the request for a class or a group, or why that would cause an outage. If no
 // reason is known, it warns about the problems of the node that would get the groups.
@@ -43,7 +47,7 @@ func (s switchover) judge(v cluster.View, what string, stderr io.Writer) error {
 		return errors.New(why)
 	}
 	for _, text := range receiverProblems(&v, s.toThisNode) {
-		_, _ = fmt.Fprintf(stderr, "%s: warning: the groups may not start: %s\n", s.command, text)
+		_, _ = fmt.Fprintf(stderr, "%s: warning: the groups may not start: %s\n", s.verb(), text)
 	}
 	if !s.toThisNode {
 		return nil

@@ -47,7 +47,7 @@ func TestSwitchoverWarnsAboutReceiver(t *testing.T) {
 	v := settledPair()
 	v.Troubles = []cluster.Trouble{{Node: "b", Kind: "state_unwritable", Text: "b cannot write"}, {Node: "b", Kind: "watchdog_unguarded", Text: "no watchdog"}}
 	if got := receiverProblems(v, false); !slices.Equal(got, []string{"b cannot write"}) || refusedByState(v, false) != "" {
-		t.Errorf("hb_standby: warnings %q, refusal %q", got, refusedByState(v, false))
+		t.Errorf("hb standby: warnings %q, refusal %q", got, refusedByState(v, false))
 	}
 	if got := receiverProblems(v, true); len(got) > 0 {
 		t.Errorf("hb_takeover warns about the node that gives the groups up: %q", got)

@@ -23,7 +23,7 @@ func namesGroup(args []string) bool {
 
 // moveGroup is hb_standby GROUP and hb_takeover GROUP. A word that is not a group gets Heartbeat's usage message.
 func moveGroup(request switchover, word string, stdout, stderr io.Writer) int {
-	command := request.command
+	command := request.verb()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	v, err := ctl.View(ctx, config.ControlSocket)
@@ -35,7 +35,7 @@ func moveGroup(request switchover, word string, stdout, stderr io.Writer) int {
 		group, err = overview.FindGroup(v.Groups, publicName(word))
 	}
 	if err != nil {
-		classArgument(command, []string{publicName(word)}, stdout, stderr)
+		classArgument(request.command, []string{publicName(word)}, stdout, stderr)
 		return fail(stderr, command, err)
 	}
 	word = plainestWord(v.Groups, group, word)

@@ -16,33 +16,33 @@ import (
 // takeoverFromOff is hb_takeover --off NODE, the operator's confirmation that a lost node is powered off.
 func (s switchover) takeoverFromOff(args []string, stderr io.Writer) int {
 	if len(args) != 1 {
-		_, _ = fmt.Fprintln(stderr, "usage: hb_takeover --off NODE [--force]: declares that the unreachable NODE is powered off, so that this node takes over")
+		_, _ = fmt.Fprintln(stderr, "usage: hb takeover --off NODE [--force]: declares that the unreachable NODE is powered off, so that this node takes over")
 		return 1
 	}
 	node, request := args[0], args
 	v, err := s.view()
 	if err != nil {
-		return fail(stderr, s.command, err)
+		return fail(stderr, s.verb(), err)
 	}
 	loss := cluster.WorstLoss(v.Groups)
 	if !slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == node && n.Status == "dead" }) {
 		loss = cluster.DataLoss{} // The daemon refuses, and says why.
 	}
 	if err := s.acceptLoss(loss, "start "+node+" or reconnect it", stderr); err != nil {
-		return fail(stderr, s.command, err)
+		return fail(stderr, s.verb(), err)
 	}
 	if s.force && loss.Text != "" { // A daemon of 0.2.0 reports no loss, and does not know the word.
 		request = []string{node, "force"}
 	}
 	if err := ctl.Do(context.Background(), s.socket, nil, "off", request...); err != nil {
-		return fail(stderr, s.command, err)
+		return fail(stderr, s.verb(), err)
 	}
-	_, _ = fmt.Fprintf(stderr, "hb_takeover: this node is taking over from %s. Reconnect that node before you power it on\n", node)
+	_, _ = fmt.Fprintf(stderr, "hb takeover: this node is taking over from %s. Reconnect that node before you power it on\n", node)
 	if v.Quorum != nil && v.Quorum.Witness != nil && v.Quorum.Witness.Baton != v.Node {
-		_, _ = fmt.Fprintf(stderr, "hb_takeover: %s must stay off until this node has the vote of the witness; \"hb status\" warns until then\n", node)
+		_, _ = fmt.Fprintf(stderr, "hb takeover: %s must stay off until this node has the vote of the witness; \"hb status\" warns until then\n", node)
 	}
 	if slices.ContainsFunc(v.Mirrors, func(m cluster.MirrorView) bool { return m.Disk != "UpToDate" }) {
-		_, _ = fmt.Fprintln(stderr, `hb_takeover: a disk that is not UpToDate may need one more command, which "hb status" shows`)
+		_, _ = fmt.Fprintln(stderr, `hb takeover: a disk that is not UpToDate may need one more command, which "hb status" shows unless the group is stopped on purpose`)
 	}
 	return 0
 }
@@ -65,7 +65,7 @@ func (s switchover) acceptLoss(loss cluster.DataLoss, safeWay string, stderr io.
 	case loss.Answer == arbiter.CertainLoss && !s.force:
 		return fmt.Errorf("refused: %s. To keep them, %s; to give them up, repeat the command with --force", loss.Text, safeWay)
 	}
-	_, _ = fmt.Fprintf(stderr, "%s: warning: %s. The safe way is to %s.\n", s.command, loss.Text, safeWay)
+	_, _ = fmt.Fprintf(stderr, "%s: warning: %s. The safe way is to %s.\n", s.verb(), loss.Text, safeWay)
 	if !s.force && s.ask != nil && !s.ask("Take over and accept that loss?") {
 		return errors.New("nothing was changed")
 	}

@@ -49,7 +49,7 @@ const usualSince = 7 * 24 * time.Hour
 func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stderr io.Writer) int {
 	var since time.Time
 	var peers []string
-	p := timelineOptions.Command("hb_timeline", timelineUsageText, args, stdout, stderr)
+	p := timelineOptions.Command("hb timeline", timelineUsageText, args, stdout, stderr)
 	for o := range p.Options {
 		switch {
 		case o.Short == 's':
@@ -84,11 +84,11 @@ func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stder
 		}
 	}
 	for _, text := range l.Omitted {
-		_, _ = fmt.Fprintf(stderr, "hb_timeline: %s\n", text)
+		_, _ = fmt.Fprintf(stderr, "hb timeline: %s\n", text)
 	}
 	all, ahead := l.Story()
 	if len(all) == 0 {
-		_, _ = fmt.Fprintf(stderr, "hb_timeline: no events found in %s\n", strings.Join(l.Read, ", "))
+		_, _ = fmt.Fprintf(stderr, "hb timeline: no events found in %s\n", strings.Join(l.Read, ", "))
 		return timelineNone
 	}
 	for _, n := range slices.Sorted(maps.Keys(ahead)) {
@@ -146,7 +146,7 @@ func readPeers(l *Logs, c *config.Config, peers []string, person bool, stderr io
 	defer shell.Close()
 	for _, h := range hosts {
 		if err := l.Of(ctx, shell, h, c.HA); err != nil {
-			_, _ = fmt.Fprintf(stderr, "hb_timeline: %v\n", err)
+			_, _ = fmt.Fprintf(stderr, "hb timeline: %v\n", err)
 		}
 	}
 	if len(l.Read) == 0 {

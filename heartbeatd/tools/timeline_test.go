@@ -47,13 +47,13 @@ func TestHbTimeline(t *testing.T) {
 	if err := os.WriteFile(other, []byte("Dec  1 00:00:00 serv-a cron: nothing\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, errs := timeline(1, other); out != "" || errs != "hb_timeline: no events found in "+other+"\n" {
+	if out, errs := timeline(1, other); out != "" || errs != "hb timeline: no events found in "+other+"\n" {
 		t.Errorf("an idle log: %s%s", out, errs)
 	}
-	if _, errs := timeline(2, "-s", "yesterday"); !strings.HasPrefix(errs, `hb_timeline: -s "yesterday" is not a valid time; use 2h, 3d or "`) {
+	if _, errs := timeline(2, "-s", "yesterday"); !strings.HasPrefix(errs, `hb timeline: -s "yesterday" is not a valid time; use 2h, 3d or "`) {
 		t.Error(errs)
 	}
-	if _, errs := timeline(2, "/nowhere/log"); errs != "hb_timeline: open /nowhere/log: no such file or directory\n" {
+	if _, errs := timeline(2, "/nowhere/log"); errs != "hb timeline: open /nowhere/log: no such file or directory\n" {
 		t.Error(errs)
 	}
 }

@@ -49,6 +49,6 @@ func TestDrill(t *testing.T) {
 	drill(p.B, 0, `^node1 -> node2: IPaddr2::192.168.77.100/24/eth0 page\nThe checks found nothing that would prevent a switchover. Run hb drill -y to perform it.\n$`)
 	drill(p.B, 0, `\noutage: (less than )?[0-9.]+ s \([0-9a-z]+ of [0-9]+ requests failed\); outage when switching back: (less than )?[0-9.]+ s \([0-9a-z]+ of [0-9]+ requests failed\)\n$`, "-y", "--back")
 	must(t, p.B, "touch /run/broken")
-	drill(p.B, 3, `hb_drill: the service still does not answer 2s after the switchover: .*\nhb_drill: the group was switched back\n$`, "-y", "--wait=2s")
+	drill(p.B, 3, `hb drill: the service still does not answer 2s after the switchover: .*\nhb drill: the group was switched back\n$`, "-y", "--wait=2s")
 	p.Must(testkit.Wait(bootLimit, "the page is served at home", func() bool { return p.B.Run("hb_drill", "--url=http://192.168.77.100/").Code == 0 }))
 }

@@ -22,9 +22,7 @@ var (
 	// notAdvice matches the uses of an old name that do not tell the operator what to run.
 	notAdvice = regexp.MustCompile(strings.ReplaceAll(strings.Join([]string{
 		`^NAME-?$`,                  // the name of a program or of a message type
-		`^(# )?NAME: `,              // the command's own prefix
-		`(?s)^usage: NAME.*`,        // its own usage
-		`Try 'NAME --help'`,         // and the reference to that
+		`^# NAME: `,                 // the first comment of a script with that name
 		`NAME(\\fR)?\(8\)`,          // a manual page
 		`[/.=]NAME|NAME\.[a-z]`,     // a file, or the value of a variable
 		`(?s).*Heartbeat 3\.0\.6.*`, // a node that has no hb
@@ -40,6 +38,7 @@ var keepsOldName = map[string]string{
 	"heartbeatd/remote/facts.go":                              `"$ours" hb_mon`,         // It also runs on older releases.
 	"heartbeatd/tools/resourcemanager.go":                     "cannot run hb_standby",  // That program has failed.
 	"heartbeatd/internal/admin/verbs/propagate.go":            "ha_propagate",           // The command speaks of itself.
+	"heartbeatd/tools/propagate.go":                           "ha_propagate",           // So does its usage.
 	"heartbeatd/internal/admin/change/survey.go":              "ha_propagate",           // hb apply has just refused.
 	"heartbeatd/internal/admin/provision/start.go":            "ha_propagate",           // The cluster has not formed yet.
 	"heartbeatd/remote/copy.go":                               "ha_propagate again",     // It copies without a reload.

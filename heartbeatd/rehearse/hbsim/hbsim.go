@@ -59,7 +59,7 @@ func Line([]string) complete.Line {
 // Main is hb_sim. args is without the program's name, usual where the daemon has its files. It returns the exit code.
 func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
 	asJSON, dir, replay := false, usual.Conf, ""
-	p := options.Command("hb_sim", usageText, args, stdout, stderr)
+	p := options.Command("hb sim", usageText, args, stdout, stderr)
 	for o := range p.Options {
 		switch {
 		case o.Short == 'C':

@@ -111,9 +111,9 @@ func TestReplay(t *testing.T) {
 		{[]string{"--replay=1"}, 0, "serv-a dies; it ran 10.0.0.1 web\n"},
 		{[]string{"serv-a", "dies"}, 0, "web start  (7.0 s when last measured)\n"},
 		{[]string{"--replay=1"}, 0, "both resources run on serv-b; the outage lasted 14.0 s\n"},
-		{[]string{"--replay=2"}, 2, "hb_sim: --replay 2: heartbeat is started on serv-b: this event cannot be simulated\n"},
-		{[]string{"--replay=3"}, 2, "hb_sim: --replay \"3\": no event has this number; use a number that hb timeline shows on this machine\n"},
-		{[]string{"--replay=1", "serv-a", "dies"}, 2, "hb_sim: --replay 1 cannot be combined with an event; remove \"serv-a\"\n"},
+		{[]string{"--replay=2"}, 2, "hb sim: --replay 2: heartbeat is started on serv-b: this event cannot be simulated\n"},
+		{[]string{"--replay=3"}, 2, "hb sim: --replay \"3\": no event has this number; use a number that hb timeline shows on this machine\n"},
+		{[]string{"--replay=1", "serv-a", "dies"}, 2, "hb sim: --replay 1 cannot be combined with an event; remove \"serv-a\"\n"},
 	} {
 		var out bytes.Buffer
 		if code := Main(c.args, daemon.Paths{Conf: dir, State: dir}, &out, &out); code != c.code || !strings.Contains(out.String(), c.want) {

@@ -100,7 +100,7 @@ func (s *Standby) Start(verbRuns func() bool) {
 		RunDir: s.RunDir, StateDir: s.StateDir, Env: s.Env(), Start: s.Exec,
 		View: s.View, Redact: s.Secrets.Text, Files: s.files.Load,
 		VerbRuns: verbRuns,
-		Log:      func(line string) { s.Log.Infof("hb_drill: %s", s.Clean(line)) },
+		Log:      func(line string) { s.Log.Infof("hb drill: %s", s.Clean(line)) },
 		Report:   func(list []cluster.Trouble) { s.Loop.Post(cluster.HostTroubles{Source: "drill", List: list}) },
 	})
 	s.watch.Store(w)

@@ -108,18 +108,18 @@ type initializing struct {
 func (p Program) Init(args []string, check Checker) int {
 	i, err := p.parseInit(args, check)
 	if err != nil {
-		return p.exit("hb_init", withoutSecrets(err))
+		return p.exit("hb init", withoutSecrets(err))
 	}
 	ctx, finish := host.Interruptible()
 	if i.usual() { // The loss of the terminal must not leave the service stopped.
 		finish()
 		if ctx, finish, err = host.Detach(p.Dir); err != nil {
-			return p.exit("hb_init", err)
+			return p.exit("hb init", err)
 		}
 		i.Out = host.Lasting(i.Out)
 	}
 	defer finish()
-	return p.exit("hb_init", withoutSecrets(i.run(ctx)))
+	return p.exit("hb init", withoutSecrets(i.run(ctx)))
 }
 
 func (p Program) parseInit(args []string, check Checker) (*initializing, error) {
@@ -140,11 +140,11 @@ func withoutSecrets(err error) error {
 
 // complain prints an error that does not end the run.
 func (i *initializing) complain(err error) {
-	_, _ = fmt.Fprintf(i.stderr, "hb_init: %s\n", redact.Text(err.Error()))
+	_, _ = fmt.Fprintf(i.stderr, "hb init: %s\n", redact.Text(err.Error()))
 }
 
 func (i *initializing) readOptions(args []string) error {
-	p := InitOptions().Command("hb_init", initUsageText, releasedAbbreviations(args), i.Out, i.stderr)
+	p := InitOptions().Command("hb init", initUsageText, releasedAbbreviations(args), i.Out, i.stderr)
 	for o := range p.Options {
 		switch {
 		case o.Arg == "" && (o.Short == 'd' || o.Long == "join"): // A variable that is not set must not mean the files in use.
