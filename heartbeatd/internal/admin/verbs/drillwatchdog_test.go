@@ -33,7 +33,7 @@ func TestWatchdogDrill(t *testing.T) {
 		text        string
 		record      cluster.WatchdogResult // It is empty if the drill must not begin.
 	}{
-		{"a", "-y", nil, 0, "its timeout is 4 s, and the peer takes over after 8.8 s.\nTo test", "passed"},
+		{"a", "-y", nil, 0, "its timeout is 4 s, and the peer takes over after 8.8 s.\nIf the watchdog of a", "passed"},
 		{"a", "-y", fires(7, true), 0, "softdog is its backstop", "passed"},
 		{"a", "-y", fires(7, false), 3, "too late", "late"},
 		{"a", "-y", fires(10, true), 3, "too late", "late"},
