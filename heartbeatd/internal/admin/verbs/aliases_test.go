@@ -34,6 +34,7 @@ func TestAliasesAskOnlyOnATerminal(t *testing.T) {
 		{"drill", "y", "hb_drill;hb_drill --yes;", "Continue?"},
 		{"drill --standby", script, "hb_drill --standby;", ""},
 		{"drill --standby -n", script, "", "isolated copy"},
+		{"drill --standby --json --confirm", "y", "hb_drill --yes --standby --confirm --json;", "Continue?"},
 	} {
 		var calls, out strings.Builder
 		p := Program{Commands: map[string]func([]string) int{}, Terminal: c.answer != script, In: strings.NewReader(c.answer + "\n"), Out: &out, Err: &out,

@@ -62,7 +62,7 @@ func (d *fenceDrill) checkOptions() error {
 	switch {
 	case !d.has("fence"):
 		return usageError("--active needs --fence")
-	case slices.ContainsFunc([]string{"back", "standby", "forget", "socket", "without"}, d.has):
+	case slices.ContainsFunc([]string{"back", "standby", "forget", "confirm", "json", "socket", "without"}, d.has):
 		return usageError("--fence can only be combined with --active, --url, --tcp and --wait")
 	case !d.has("active") && (len(d.Args) > 0 || slices.ContainsFunc([]string{"url", "tcp", "wait"}, d.has)):
 		return usageError("GROUP, --url, --tcp and --wait are for measuring an outage, so they need --active")

@@ -23,7 +23,7 @@ type watchdogDrill struct {
 const watchdogSlack = 400 * time.Millisecond
 
 func runWatchdogDrill(ctx context.Context, c *call) error {
-	if len(c.Args) > 0 || slices.ContainsFunc([]string{"fence", "active", "url", "tcp", "wait", "back", "standby", "forget", "socket", "without"}, c.has) {
+	if len(c.Args) > 0 || slices.ContainsFunc([]string{"fence", "active", "url", "tcp", "wait", "back", "standby", "forget", "confirm", "json", "socket", "without"}, c.has) {
 		return usageError("--watchdog takes no group, and can only be combined with -n and -y")
 	}
 	d := &watchdogDrill{peerDrill: peerDrill{call: c}}
