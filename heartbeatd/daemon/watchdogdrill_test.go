@@ -9,9 +9,11 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestWatchdogDrillNeverRunsBesideAGroup(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t, "watchdog "+os.DevNull)
 	if err := b.ask("watchdog-drill", "begin"); err == nil || !strings.Contains(err.Error(), "runs groups") {
 		t.Fatalf("a node with a group answers %v", err)
@@ -37,6 +39,7 @@ func TestWatchdogDrillNeverRunsBesideAGroup(t *testing.T) {
 }
 
 func TestWatchdogDrillResultBelongsToItsDevice(t *testing.T) {
+	testkit.NeedRoot(t)
 	a := newTestNode(t, mediatest.NewHub(1), "node1", "watchdog /dev/null")
 	a.boot(options{})
 	for _, word := range []string{"no_reset", "unfinished"} { // The second must not replace the first.
