@@ -105,9 +105,9 @@ func hbmonParse(args []string, stdout, stderr io.Writer) (o hbmonOptions, exit i
 	p.Stderr = stderr
 	bad := func(format string, a ...any) (hbmonOptions, int, bool) {
 		if format != "" {
-			fmt.Fprintf(stderr, "hb mon: "+format+"\n", a...)
+			_, _ = fmt.Fprintf(stderr, "hb mon: "+format+"\n", a...)
 		}
-		fmt.Fprintln(stderr, "Try 'hb mon --help'.")
+		_, _ = fmt.Fprintln(stderr, "Try 'hb mon --help'.")
 		if hbmonIsPlugin(args) {
 			return o, pluginUnknown, true
 		}
@@ -234,7 +234,7 @@ func hbmonJSON(o hbmonOptions, stdout, stderr io.Writer) int {
 var errHbmonOutput = errors.New("the output was closed")
 
 func hbmonFail(o hbmonOptions, err error, stderr io.Writer) int {
-	fmt.Fprintf(stderr, "hb mon: %s\n", hbmonSentence(o, err))
+	_, _ = fmt.Fprintf(stderr, "hb mon: %s\n", hbmonSentence(o, err))
 	return hbmonNotRunning
 }
 

@@ -38,7 +38,7 @@ type hbmonScreen struct {
 func hbmonLive(o hbmonOptions, colour bool, stdin, stdout *os.File, stderr io.Writer) int {
 	term, err := screen.Open(stdin, stdout)
 	if err != nil {
-		fmt.Fprintf(stderr, "hb mon: %v\n", err)
+		_, _ = fmt.Fprintf(stderr, "hb mon: %v\n", err)
 		return hbmonNotRunning
 	}
 	defer term.Close()
