@@ -74,7 +74,7 @@ const maxNotes = 8
 
 // Episodes finds what happened. The records are in the order of their time.
 func Episodes(records []Record) (all []*Episode) {
-	b := builder{last: map[string]pending{}, left: map[string]bool{}, up: map[string]time.Time{}, down: map[string]bool{}, reloaded: map[string]time.Time{}, reloading: map[string]bool{}}
+	b := builder{last: map[string]pending{}, left: map[string]time.Time{}, up: map[string]time.Time{}, down: map[string]bool{}, reloaded: map[string]time.Time{}, reloading: map[string]bool{}}
 	for i, r := range records {
 		if i > 0 && slices.ContainsFunc(records[max(0, i-20):i], func(o Record) bool { // the same line in two files
 			return o.Text == r.Text && o.Node == r.Node && o.Program == r.Program && r.At.Sub(o.At) < time.Second && o.Fine != r.Fine
@@ -98,7 +98,9 @@ type builder struct {
 	busy time.Time          // when something was done last
 	last map[string]pending // what each node is doing
 	gone time.Time          // when the first service went
-	left map[string]bool    // nodes that said goodbye: their silence is no news
+
+	// left has the nodes that have announced their shutdown, and when they were declared dead after it.
+	left map[string]time.Time
 
 	up        map[string]time.Time // when each node last started
 	down      map[string]bool      // nodes that have stopped or died since
@@ -176,10 +178,23 @@ func (b *builder) started(r Record, node, event string) {
 	b.up[node] = r.At
 	delete(b.down, node)
 	delete(b.left, node)
+	if node == r.Node { // The peers may have returned meanwhile, which a new daemon does not log.
+		clear(b.left)
+	}
 	b.because(r, began+node, event)
 	if names, ok := strings.CutPrefix(b.now.Cause, began); ok && !slices.Contains(strings.Split(names, " and "), node) {
 		b.now.Cause += " and " + node
 	}
+}
+
+// noteDeath reports whether the death of a node is an event of its own. A shutdown explains only the one that follows it.
+func (b *builder) noteDeath(r Record, node string) bool {
+	repeated := b.down[node] && r.At.Sub(b.reloaded[r.Node]) <= atOnce // A reloaded daemon logs what its predecessor knew.
+	b.down[node] = true
+	if at, left := b.left[node]; left && at.IsZero() {
+		b.left[node] = r.At
+	}
+	return !repeated && r.At.Sub(b.left[node]) > together
 }
 
 // command begins an episode with something that an operator did and that hb_sim cannot play.
@@ -204,8 +219,7 @@ func (b *builder) read(r Record) {
 	switch {
 	case dead.MatchString(text):
 		m := dead.FindStringSubmatch(text)
-		repeated := b.down[m[1]] && r.At.Sub(b.reloaded[r.Node]) <= atOnce // A reloaded daemon logs what its predecessor knew.
-		if b.down[m[1]] = true; repeated || b.left[m[1]] {
+		if !b.noteDeath(r, m[1]) {
 			return
 		}
 		b.because(r, m[1]+sentNothing+": "+r.Node+declaredDead, m[1]+" dies")
@@ -221,7 +235,7 @@ func (b *builder) read(r Record) {
 	case goodbye.MatchString(text):
 		m := goodbye.FindStringSubmatch(text)
 		b.because(r, "heartbeat was stopped on "+m[1], m[1]+" stops")
-		b.left[m[1]], b.down[m[1]] = true, true
+		b.left[m[1]], b.down[m[1]] = time.Time{}, true
 	case stopping.MatchString(text):
 		b.because(r, "heartbeat was stopped on "+r.Node, r.Node+" stops")
 		b.down[r.Node] = true

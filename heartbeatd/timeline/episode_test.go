@@ -40,6 +40,18 @@ func TestReloadBesideADeadPeerIsNoFailover(t *testing.T) {
 	}
 }
 
+func TestShutdownExplainsOnlyOneDeath(t *testing.T) {
+	for between, want := range map[string]string{
+		"3 a nothing happens":                              "b stops",
+		"3 a node b: is dead":                              "b dies",
+		"60 a Configuration validated. Starting heartbeat": "b dies",
+	} {
+		if e := lastEpisode("0 a Received shutdown notice from 'b'.", between, "120 a node b: is dead"); e.Event != want {
+			t.Errorf("after %q, the last event is %q, want %q", between, e.Event, want)
+		}
+	}
+}
+
 func TestSlowReloadIsNoStart(t *testing.T) {
 	e := lastEpisode("0 a Heartbeat restart triggered.", "90 a Configuration validated. Starting heartbeat", "91 b Heartbeat restart on node a")
 	if e.Cause != "heartbeat was reloaded on a" {
