@@ -2,11 +2,14 @@ package drillstate
 
 import (
 	"cmp"
+	"path"
 	"regexp"
 	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 )
 
 // This file has the rules of auto=yes: when a change asks for a drill, and when a real start says more than a drill.
@@ -62,6 +65,20 @@ func Wait(v *cluster.View, group int) string {
 		}
 	}
 	return ""
+}
+
+// observeSpace postpones the drills while a file system of the group is full, because they would blame the standby for that.
+// One that has failed before the owner's report arrived is repeated afterwards.
+func (t *Tracker) observeSpace(now time.Time, v *cluster.View) {
+	for _, p := range v.Troubles {
+		mounts := func(r config.Resource) bool { return path.Clean(r.Spec().FS.Dir) == p.Subject }
+		if p.Kind != proof.KindFull || !slices.ContainsFunc(t.Group.Resources, mounts) {
+			continue
+		}
+		if t.obstacle = "the file system " + p.Subject + " is full"; t.last.Outcome == Failed {
+			t.need(now)
+		}
+	}
 }
 
 func (t *Tracker) observeChanges(now time.Time, stamps [3]uint32) {

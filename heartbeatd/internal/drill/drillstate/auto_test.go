@@ -100,6 +100,21 @@ func TestDrillThatCannotRunWarnsAfterADay(t *testing.T) {
 	}
 }
 
+func TestFullFileSystemIsNotBlamedOnTheStandby(t *testing.T) {
+	n := newNode(t)
+	n.Group.Resources = []config.Resource{config.ParseResource("Filesystem::/dev/drbd0::/srv/::ext4", config.Env{})}
+	report := func(dir string) { n.view.Troubles = []cluster.Trouble{{Node: "a", Kind: "storage_full", Subject: dir}} }
+	n.yields = Result{Outcome: Failed, Fault: Service}
+	report("/srv")
+	n.want(time.Hour, "")
+	report("/other")
+	n.want(time.Minute, "q drill_failed")
+	report("/srv")
+	n.want(time.Minute, " drill_failed")
+	n.view.Troubles, n.yields = nil, Result{Outcome: Passed}
+	n.want(time.Minute, "q")
+}
+
 func TestRateOfDrillsIsLimited(t *testing.T) {
 	n, drills := newNode(t), 0
 	for range 600 {

@@ -80,6 +80,7 @@ func (t *Tracker) Observe(now time.Time, v *cluster.View, in Inputs, last Result
 	if t.Drill.Auto {
 		t.obstacle = cmp.Or(Wait(v, t.Drill.Group), in.Busy)
 	}
+	t.observeSpace(now, v)
 	t.standbySince, t.readySince = cmp.Or(t.standbySince, now), cmp.Or(t.readySince, now)
 	if t.obstacle != "" {
 		t.readySince = time.Time{}
