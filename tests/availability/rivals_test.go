@@ -123,7 +123,7 @@ func (c *contest) compete(t *testing.T, debs []string) {
 	selected, err := regexp.Compile(option("FAULT"))
 	must(t, err)
 	events := slices.DeleteFunc(slices.Clone(rows), func(row string) bool {
-		return row == waiterReset || !selected.MatchString(row) || c.stack.witness && !losesBMC(row)
+		return row == waiterReset || !selected.MatchString(row)
 	})
 	if len(events) == 0 {
 		t.Skip("FAULT selects no event of this stack")

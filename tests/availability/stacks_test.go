@@ -22,7 +22,7 @@ type stack struct {
 	install    func(c *cluster)
 	ready      string // It succeeds if the standby could take over, and clears the traces of earlier events.
 	switchover string
-	witness    bool          // It has a witness host, and takes part only in the event that needs one.
+	witness    bool          // It has a witness host.
 	polls      time.Duration // It checks PostgreSQL at this interval, if that is over a second.
 }
 
