@@ -146,7 +146,7 @@ type (
 		Within time.Duration // if the daemon hangs, the machine has to be reset in this time; 0: in the usual one
 	}
 
-	// DisarmWatchdog closes the watchdog properly.
+	// DisarmWatchdog closes the watchdog properly. It can be repeated.
 	DisarmWatchdog struct{}
 
 	// Exit ends the daemon after a graceful stop. In maintenance Left is what the next start has to know.

@@ -144,7 +144,7 @@ func (n *Node) viewSilence(v *View) {
 func (n *Node) lastHeard(p *roster.Peer) string {
 	var ran []string
 	for i, g := range n.cfg.Groups {
-		if n.reports.StateOn(p, i) == model.GroupRunning {
+		if n.reports.StateOn(p, i).Runs() {
 			ran = append(ran, g.Label())
 		}
 	}

@@ -191,6 +191,7 @@ func (n *Node) mayKeep() bool {
 func (n *Node) leaveRunning() {
 	n.log.Warnf("%s: its services keep running without heartbeat", n.roster.MaintenanceText(n.roster.Self))
 	n.shutdown.keeps, n.life.Phase = true, lifecycle.Lingering
+	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.sendStatus()
 	n.shutdown.at, n.shutdown.exitAt = n.clock.Now.Add(lingerFor/10), n.clock.Now.Add(lingerFor)

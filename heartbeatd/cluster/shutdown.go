@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // shutdown is the graceful stop (heartbeat-wire 13.4) and the restart in place.
@@ -34,7 +35,6 @@ const (
 func (n *Node) beginShutdown() {
 	if n.life.Halting {
 		n.life.Halting = false // it ends when all has stopped
-		n.do(DisarmWatchdog{})
 		return
 	}
 	if n.life.Stopping() {
@@ -45,7 +45,9 @@ func (n *Node) beginShutdown() {
 	if !n.groups.Jobs.Idle() {
 		n.log.Warnf("Shutdown delayed until current resource activity finishes.")
 	}
-	n.do(DisarmWatchdog{})
+	if n.cfg.Quorum.Policy != quorum.Stop { // Otherwise the peers rely on the watchdog until the groups have stopped.
+		n.do(DisarmWatchdog{})
+	}
 	n.log.Infof("Heartbeat shutdown in progress. (%d)", n.cfg.Pid)
 	n.life.Phase = lifecycle.Releasing
 	if n.life.InMaintenance() && n.mayKeep() {
@@ -72,6 +74,11 @@ func (n *Node) released(stuck []int) {
 	if n.life.Halting {
 		n.halted(stuck)
 		return
+	}
+	if len(stuck) > 0 && n.votes.MustStop() {
+		n.log.Critf("the watchdog stays armed and will reset this machine, because the other nodes take over after the stop time of no_quorum")
+	} else {
+		n.do(DisarmWatchdog{})
 	}
 	if len(stuck) == 0 && !n.groups.Leftovers.Failed() && n.delaysGoodbye() {
 		return

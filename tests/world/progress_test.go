@@ -97,3 +97,16 @@ func TestArbitratedWorld(t *testing.T) {
 	}
 	reportExceptions(t, total)
 }
+
+// The group is only partly stopped, and systemd does not restart a unit that is stopping. The peer relies on the
+// watchdog, which F does not have.
+func TestDaemonDiesDuringItsStop(t *testing.T) {
+	for _, setup := range []string{"FW", "W", "B"} {
+		t.Run(setup, func(t *testing.T) {
+			t.Parallel()
+			survive(t, setup, world.Progress{From: faultAt, Outage: 45 * time.Second},
+				world.Fault{At: faultAt, Do: "stop heartbeatd", On: active, For: time.Minute},
+				world.Fault{At: faultAt, Do: "kill heartbeatd", On: active, For: time.Minute})
+		})
+	}
+}

@@ -2,7 +2,7 @@
 // long as the daemon works, as Heartbeat does (heartbeat-behaviour 10): opened
 // at the start, the timeout set to deadtime + 10 ms in whole seconds, one NUL
 // byte at each own status that came back through the daemon, `V` and close at
-// the beginning of a graceful stop.
+// the beginning of a graceful stop (with no_quorum stop, when the groups have stopped).
 //
 // A missing device is no reason not to start. Dying without Close, or executing
 // the program again, leaves the device armed: that is its purpose.
