@@ -23,7 +23,7 @@ func (w *world) finish() {
 	}
 	a := last.n
 	w.hush()
-	if !w.until(w.Now()+5*time.Minute, func() bool { return w.good() && !w.mayStillEvict() }) {
+	if !w.until(w.Now()+5*time.Minute, func() bool { return w.good() && !w.mayStillLoseDisk() }) {
 		w.failOpen(a, "in sync again")
 		return
 	}
@@ -77,12 +77,13 @@ func (w *world) primary() *node {
 	return w.nodes[1]
 }
 
-// mayStillEvict reports whether I/O that has hung since the faults can still cost a disk, which the operator must attach again.
-func (w *world) mayStillEvict() bool {
+// mayStillLoseDisk reports whether I/O that has hung since the faults can still cost a disk, which the operator must attach
+// again. The cause can be an eviction, or a detach command that waits for that I/O.
+func (w *world) mayStillLoseDisk() bool {
 	for _, n := range w.nodes {
 		_, evicts := n.core.(evictingCore)
 		for _, v := range n.vols {
-			if evicts && (len(v.disk.flying) > 0 || v.meta.fly != nil) {
+			if (evicts || len(n.cmds) > 0) && (len(v.disk.flying) > 0 || v.meta.fly != nil) {
 				return true
 			}
 		}
