@@ -256,6 +256,11 @@ func (w *simWorld) heardMove(n *simNode, text string) {
 			if !slices.ContainsFunc(w.nodes, isOn) && !w.except(exceptions{lossNotNoticed: slices.ContainsFunc(w.nodes, justLost)}) {
 				w.fail("M5: %s gives up group %d, and nobody is there to take it", n.name, g)
 			}
+		case text == "Cancelling pending standby operation":
+			from, leaving := w.services.leaving[g]
+			if w.except(exceptions{moveCameToNothing: leaving && from == n.i}) {
+				delete(w.services.leaving, g)
+			}
 		case text == "no other node has taken over group "+gr.Key:
 			if w.except(exceptions{moveCameToNothing: w.services.moves[g] > 0}) {
 				w.services.moves[g]--
