@@ -327,9 +327,9 @@ KERNEL_TESTS = InitialSync|Verify|Overwritten|Ublk|$(KERNEL_ALONE)
 kernel-subset:
 	$(SYSTEM) INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test($(KERNEL_TESTS))$$' ./tests/kernel
 
-# These releases are tested besides RELEASED. PREVIOUS has 0.3.0 and 0.2.0, and OLDER is the last build of 0.1.0. EARLY has no encryption,
+# These releases are tested besides RELEASED. PREVIOUS has 0.4.0 to 0.2.0, and OLDER is the last build of 0.1.0. EARLY has no encryption,
 # snapshots, per-group failover or undecided blocks.
-PREVIOUS = 7f2e1ecb036b7a0bb9d80373597f0a2b811c7c0b 72f5c8ee2c342fc51059e0f18c4a4b03f7a03732
+PREVIOUS = 6c80787837665a14428c7722b72e7cede926bcfc 7f2e1ecb036b7a0bb9d80373597f0a2b811c7c0b 72f5c8ee2c342fc51059e0f18c4a4b03f7a03732
 OLDER    = 59d8a0e86bc4598b91b7c5b17a3ee92a22fa1aeb
 EARLY    = 0e8be240d667c873b9bdf2767212cbf7bfd45b3b
 releases = $(SYSTEM) tests/upgrade.sh HB_RELEASE=$1 HB_RELEASE_PACKAGES=$1 HB_OLDER_RELEASE=$(OLDER) HB_OLDER_RELEASE_PACKAGES=$(OLDER) HB_EARLY_RELEASE=$(EARLY) --
