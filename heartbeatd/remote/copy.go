@@ -342,12 +342,12 @@ func groupName(gid int) string {
 	return "root"
 }
 
-// checkThere asks heartbeatd; Heartbeat 3.0.6 cannot check a file without using it.
+// checkThere asks heartbeatd; Heartbeat 3.0.6 cannot check a file without using it. The JSON of every release has the
+// verdict, and escapes the quotes in its texts. The report for the operator is only quoted.
 const checkThere = `if command -v heartbeatd >/dev/null; then
-	notes=$(heartbeatd --check -C "$stage" 2>&1)
-	case $notes in
-	*"would not start"*) refuse "heartbeat would not start on that node with these files:
-$(printf '%s\n' "$notes" | grep -A1 '^FAIL')" ;;
+	case $(heartbeatd --check -j -C "$stage" 2>/dev/null) in
+	*'"starts":false'*) refuse "heartbeat would not start on that node with these files:
+$(heartbeatd --check -C "$stage" 2>&1 | grep -A1 '^FAIL')" ;;
 	esac
 fi`
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -47,9 +46,9 @@ func Peers(dir string, hosts []string, ask, person bool) Finder {
 		}
 		services := remote.ScanServices(c, dir)
 		here.Name, here.Files = c.HA.Node, services.Shared(here.Files)
-		check := "--check"
+		check := "--check -j"
 		if ask {
-			check = "--check --fence"
+			check += " --fence"
 		}
 		for _, h := range hosts {
 			there, err := shell.Facts(ctx, h, dir, names, check)
@@ -239,32 +238,35 @@ func withoutRepeatedBoot(found config.Findings, thisNode string) config.Findings
 	})
 }
 
-var checkLine = regexp.MustCompile(`^(INFO|WARN|FAIL) +(\S+) {2,}(.*)$`)
+// peerFindings returns the result of a node's own check. Warnings on stderr may surround its line of JSON.
+func peerFindings(there *remote.Facts) []checkFinding {
+	for line := range strings.Lines(there.Check) {
+		var result checkResult
+		if json.Unmarshal([]byte(line), &result) == nil && result.Findings != nil {
+			return result.Findings
+		}
+	}
+	return nil
+}
 
 // ownFindings are those of the other node's own check that this one does not have as well.
 func ownFindings(there *remote.Facts, name string, found config.Findings) (fs config.Findings) {
-	lines := strings.Split(there.Check, "\n")
-	for i, line := range lines {
-		m := checkLine.FindStringSubmatch(line)
-		if m == nil || m[1] == "INFO" && m[2] != daemonsTopic && m[2] != config.FaultsTopic || slices.ContainsFunc(found, func(f config.Finding) bool { return f.Text == m[3] }) {
-			continue
+	levels := map[string]config.Level{"INFO": config.Info, "WARN": config.Warn, "FAIL": config.Fail}
+	for _, p := range peerFindings(there) {
+		level, shown := levels[p.Level]
+		place := p.Place[strings.LastIndexByte(p.Place, '/')+1:]
+		if level == config.Info {
+			shown = shown && slices.Contains(topicsOfOneNode, place)
 		}
-		f := config.Finding{Level: config.Warn, Stage: config.StageCheck, Pos: config.Pos{File: name + ":" + m[2]}, Text: m[3]}
-		switch m[1] {
-		case "INFO":
-			f.Level = config.Info
-		case "FAIL":
-			f.Level = config.Fail
+		if shown && !slices.ContainsFunc(found, func(f config.Finding) bool { return f.Text == p.Text }) {
+			fs = append(fs, config.Finding{Level: level, Stage: config.StageCheck, Pos: config.Pos{File: name + ":" + place}, Text: p.Text, Remedy: p.Remedy})
 		}
-		if i+1 < len(lines) {
-			if remedy, ok := strings.CutPrefix(strings.TrimSpace(lines[i+1]), "-> "); ok {
-				f.Remedy = remedy
-			}
-		}
-		fs = append(fs, f)
 	}
 	return fs
 }
+
+// topicsOfOneNode are the places of the advice that may apply to the peer alone.
+var topicsOfOneNode = []string{daemonsTopic, config.FaultsTopic}
 
 // unprovenFrom are devices that the daemon of the other node never saw working.
 func unprovenFrom(there *remote.Facts, name string) (fs config.Findings) {

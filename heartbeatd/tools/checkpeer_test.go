@@ -136,7 +136,8 @@ FAIL scripts serv-b has no script or service named webserver, so a failover to i
 func TestUnitAtBootIsReportedOnce(t *testing.T) {
 	scripts := []remote.Script{{Name: "nginx", Path: "systemctl", Boot: "systemctl disable nginx"}}
 	here := &remote.Facts{Name: "serv-a", Scripts: scripts}
-	there := &remote.Facts{Name: "serv-b", Scripts: scripts, Check: "WARN  haresources:1:8  nginx.service is also started at boot\n  -> systemctl disable nginx.service\n"}
+	there := &remote.Facts{Name: "serv-b", Scripts: scripts, Check: "a warning on stderr\n" +
+		`{"findings":[{"level":"WARN","place":"/etc/ha.d/haresources:1:8","text":"nginx.service is also started at boot","remedy":"systemctl disable nginx.service"}]}`}
 	found := config.Findings{{Level: config.Warn, Remedy: "systemctl disable nginx.service"}, {Level: config.Warn, Remedy: "systemctl disable other.service"}}
 	found = append(append(found, scriptFindings(here, there, "serv-b")...), ownFindings(there, "serv-b", nil)...)
 	if got := withoutRepeatedBoot(found, "serv-a"); len(got) != 3 || !strings.Contains(got[0].Remedy, "other") || got[1].Level != config.Fail || got[2].Level != config.Fail {

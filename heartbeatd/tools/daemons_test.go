@@ -19,7 +19,6 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/running"
-	"example.org/classicha.git/internal/screen"
 	"example.org/classicha.git/internal/testkit"
 )
 
@@ -115,8 +114,8 @@ func TestUnprotectedDrbddIsAdviceOnBothNodes(t *testing.T) {
 	}
 	found := daemonFindings("serv-b", "", []running.Daemon{{Name: "drbdd", PID: os.Getpid()}})
 	found = append(found, pairFinding(config.Info, "ha.cf", "other advice is not repeated on the peer", "")...)
-	report := screen.Encode(checkReport("/etc/ha.d", "serv-b", found, 0), 0, false)
-	got := ownFindings(&remote.Facts{Check: report}, "serv-b", nil)
+	report, _ := json.Marshal(newCheckResult("serv-b", found))
+	got := ownFindings(&remote.Facts{Check: string(report)}, "serv-b", nil)
 	if len(got) != 1 || got.ExitCode() != 0 || !strings.Contains(got[0].Text, "PR_SET_IO_FLUSHER") || got[0].Remedy == "" {
 		t.Errorf("the peer shows %+v for this report:\n%s", got, report)
 	}

@@ -99,6 +99,28 @@ func HbCheck(args []string, at CheckPlaces, stdin io.Reader, stdout, stderr io.W
 	return Check(dir, stdout, stderr, more...)
 }
 
+// checkResult is the JSON of hb check -j. Every release prints these members.
+type checkResult struct {
+	Node     string         `json:"node"`
+	Starts   bool           `json:"starts"`
+	Findings []checkFinding `json:"findings"`
+}
+
+type checkFinding struct {
+	Level  string `json:"level"`
+	Place  string `json:"place"`
+	Text   string `json:"text"`
+	Remedy string `json:"remedy,omitempty"`
+}
+
+func newCheckResult(node string, found config.Findings) checkResult {
+	result := checkResult{node, !found.Refused(), []checkFinding{}}
+	for _, f := range shownFindings(found) {
+		result.Findings = append(result.Findings, checkFinding{f.Level.String(), f.Pos.String(), f.Text, f.Remedy})
+	}
+	return result
+}
+
 // checkJSON prints the findings for programs.
 func checkJSON(dir string, stdout, stderr io.Writer, more ...Finder) int {
 	found, host, err := findings(dir, more...)
@@ -106,21 +128,7 @@ func checkJSON(dir string, stdout, stderr io.Writer, more ...Finder) int {
 		_, _ = fmt.Fprintf(stderr, "hb check: %v\n", err)
 		return 2
 	}
-	type finding struct {
-		Level  string `json:"level"`
-		Place  string `json:"place"`
-		Text   string `json:"text"`
-		Remedy string `json:"remedy,omitempty"`
-	}
-	out := struct {
-		Node     string    `json:"node"`
-		Starts   bool      `json:"starts"`
-		Findings []finding `json:"findings"`
-	}{host, !found.Refused(), []finding{}}
-	for _, f := range shownFindings(found) {
-		out.Findings = append(out.Findings, finding{f.Level.String(), f.Pos.String(), f.Text, f.Remedy})
-	}
-	if err := json.NewEncoder(stdout).Encode(out); err != nil {
+	if err := json.NewEncoder(stdout).Encode(newCheckResult(host, found)); err != nil {
 		_, _ = fmt.Fprintf(stderr, "hb check: printing the findings: %v\n", err)
 		return 2
 	}

@@ -2,6 +2,7 @@ package tools
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -179,6 +180,28 @@ FAIL  ha.cf:6:1    this host is named "serv-x" (nodeinfo), which is not one of t
 	leftovers(t, etc("serv-b"))
 	write(t, etc("serv-a", "ha.d", "ha.cf"), "deadtime x\n"+pairHA)
 	propagate(t, etc, 1, "ha_propagate: nothing was copied, because heartbeat would not start with this node's files: /etc/ha.d/ha.cf:1:10: deadtime: \"x\" is not a valid time; write a number of seconds (2, 1.5) or a number followed by ms (500ms)\n", "-y")
+}
+
+// Only the verdict in the peer's JSON counts. The first hint is what 0.5.0 prints for a classic cluster with a fence device.
+func TestPropagateIgnoresTheWordsOfFindings(t *testing.T) {
+	for _, c := range []struct {
+		finding string
+		starts  bool
+	}{
+		{"the status can be OK although a service would not start on the standby", true},
+		{`there is no resource script "starts":false`, true},
+		{"other words", false},
+	} {
+		etc := aPair(t)
+		write(t, filepath.Join(os.Getenv("MACHINES"), "bin", "heartbeatd"), fmt.Sprintf(`#!/bin/sh
+			case " $* " in *" -j "*) echo '{"node":"serv-b","starts":%t,"findings":[{"text":%q}]}' ;; *) echo '%[2]s' ;; esac`, c.starts, c.finding))
+		write(t, etc("serv-a", "ha.d", "ha.cf"), pairHA+"warntime 2\n")
+		var out bytes.Buffer
+		HaPropagate([]string{"-y"}, etc("serv-a", "ha.d"), strings.NewReader(""), &out, &out)
+		if copied := text(etc("serv-b", "ha.d", "ha.cf")) != pairHA; copied != c.starts {
+			t.Errorf("%s: copied is %t:\n%s", c.finding, copied, &out)
+		}
+	}
 }
 
 // TestPropagateChangedMeanwhile: only what was shown is copied, and only over what was shown.

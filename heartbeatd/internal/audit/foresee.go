@@ -5,11 +5,13 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
-// NoMetadata is part of the finding for a disk on which the mirror has not been created.
-const NoMetadata = "has no DRBD metadata"
-
-// FenceDevice begins each finding about a fence device.
-const FenceDevice = "fence device "
+// hb init recognizes two findings in the JSON of a peer, which may run another release. These words must not change.
+const (
+	// NoMetadata is part of the finding for a disk on which the mirror has not been created.
+	NoMetadata = "has no DRBD metadata"
+	// FenceDevice begins each finding about a fence device.
+	FenceDevice = "fence device "
+)
 
 // ForeseeData returns what Check will find about cron and the data of the services, once the present contents of each mount
 // point have been copied onto its file system.

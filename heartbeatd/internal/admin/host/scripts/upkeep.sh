@@ -31,7 +31,9 @@ restart_daemons() {
 		systemctl daemon-reload
 		systemctl restart "$unit"
 	done
-	! hb_mon -1 2>/dev/null | grep -A3 '^Restart pending'
+	case $(hb_mon -j 2>/dev/null) in
+	*'"pending_restarts":'*) fail "$(hb_mon -1 2>/dev/null | grep -A3 '^Restart pending' || echo 'a daemon still runs the old version; "hb check" on that node shows which')" ;;
+	esac
 }
 
 backup() { heartbeatd hb --ask backup "$1" "$2"; }
