@@ -23,7 +23,7 @@
 #   make soak-cluster     the daemons must not grow under constant administration [MINUTES=60]
 #   make interop-kernel   drbdd beside the kernel's DRBD, in virtual machines
 #   make bench            also bench-drbd, bench-drill, bench-kernel, bench-rivals, bench-scrub
-# Targets that need root run in a cached Debian system [DEBIAN=13]. docs/internals/testing.md describes all targets.
+# Targets that need root run in a cached Debian 13 system [DEBIAN=12]. docs/internals/testing.md describes all targets.
 
 PREFIX     = /usr
 SYSCONFDIR = /etc
@@ -51,7 +51,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 # The stages of the two tiers, as steps of tests/stages.sh. A stage that compiles, simulates or loads the CPUs on purpose
 # never runs beside one that has real timeouts. Neither does an emulated machine.
 GATE    = 'version-check vet apidiff lint compile-gate | needs' unit sim-arbiter 'e2e-pair | lab-sample release-sample'
-PREPARE = 'stores needs compile-system'
+PREPARE = 'stores needs needs-debian-12 compile-system'
 LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 	'interop interop-config | e2e-drbd' 'e2e-heartbeat | unit-tools' 'guides databases changes | life' \
 	'upgrade upgrade-previous recipe-postgresql | units recipe-runbook' \
@@ -139,6 +139,8 @@ clean:
 
 needs:
 	@$(SYSTEM) true
+needs-debian-12:
+	@DEBIAN=12 tests/debian.sh machines -- true
 
 # stores: the S3 servers for the tests of a witness in a bucket, and a current restic.
 stores:
@@ -389,8 +391,9 @@ recipe-runbook:
 	$(MAKE) recipes ONLY=runbook
 recipe-backup:
 	$(MAKE) recipes ONLY=backup
+# This stage also keeps Debian 12 tested: its packages, its systemd, hb init with PostgreSQL, and a failover.
 recipe-bucket:
-	$(MAKE) recipes ONLY=bucket-witness
+	$(MAKE) recipes ONLY=bucket-witness DEBIAN=12
 vm-sample:
 	$(MAKE) vm ROUNDS=1
 availability-sample:

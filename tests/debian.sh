@@ -6,7 +6,7 @@
 # with the host. tests/packages.txt defines the sets, and docs/internals/testing.md lists the settings.
 set -euo pipefail
 repo=$(cd "$(dirname "$0")/.." && pwd -P)
-release=${DEBIAN:-12}
+release=${DEBIAN:-13}
 cache=$(realpath -m "${HA_TEST_CACHE:-/var/cache/classicha}")
 root=$cache/debian-$release
 system_path=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin

@@ -11,7 +11,7 @@ set -eu
 cd "$(dirname "$0")/.."
 records=${HA_TEST_RECORDS:?run this script through make}
 history=$records/history
-tree=$(git rev-parse --short=12 'HEAD^{tree}')-debian${DEBIAN:-12} commit=$(git rev-parse --short=8 HEAD)
+tree=$(git rev-parse --short=12 'HEAD^{tree}')-debian${DEBIAN:-13} commit=$(git rev-parse --short=8 HEAD)
 mkdir -p "$records/last"
 : >>"$history"
 

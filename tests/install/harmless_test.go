@@ -44,7 +44,7 @@ var harmlessRows = []harmlessRow{
 	{"dovecot", "dovecot-imapd", []harmlessState{hardened, silenced}},
 	{"smbd", "samba smbclient", []harmlessState{hardened, saturated}},
 	{"nginx", "nginx curl", []harmlessState{hardened, crowded}},
-	{"php8.2-fpm", "php8.2-fpm libfcgi-bin", []harmlessState{{name: "stock", verdict: "^0 "}, silenced}},
+	{machines.ForRelease("php8.4-fpm"), "php-fpm libfcgi-bin", []harmlessState{{name: "stock", verdict: "^0 "}, silenced}},
 	{"apache2", "apache2 curl", []harmlessState{hardened, silenced}},
 }
 
@@ -82,9 +82,11 @@ func TestHarmless(t *testing.T) {
 	}
 }
 
+var phpVersion = regexp.MustCompile(`php[0-9.]+`)
+
 func (s harmlessState) try(t *testing.T, m *machines.Machine, word string, count int) {
 	command := func(script string) []string {
-		return []string{"bash", "-ec", "cd /usr/local/harmless; . ./common.sh; . ./" + word + ".sh; " + script}
+		return []string{"bash", "-ec", "cd /usr/local/harmless; . ./common.sh; . ./" + phpVersion.ReplaceAllString(word, "php") + ".sh; " + script}
 	}
 	run := func(script string) string { return m.Must(t, command(script)...) }
 	defer func() {

@@ -124,6 +124,11 @@ func readParts(t *testing.T, parts ...string) (blocks []manual.Block) {
 		}
 		all, err := manual.Read(file, "sh", "log")
 		noError(t, err)
+		for _, b := range all {
+			for i, line := range b.Lines {
+				b.Lines[i] = machines.ForRelease(line)
+			}
+		}
 		if len(words) == 1 {
 			blocks = append(blocks, all...)
 		}

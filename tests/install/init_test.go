@@ -84,7 +84,7 @@ func TestRecipeInit(t *testing.T) {
 	f.expect("serv-a", fmt.Sprintf(sql, "insert into t values (3)")+"; drbdadm dump 2>&1 >/dev/null; drbdsetup show r0 | grep -q resource-and-stonith", 0, "^INSERT 0 1\n$")
 	f.expect("serv-a", initCommand+" --overwrite=/dev/sdb", 0, "nothing was changed")
 	f.expect("serv-a", initPair+"other", 1, "already set up")
-	f.expect("serv-b", "systemctl start postgresql postgresql@15-main; su postgres -c 'pg_ctlcluster $(ls /usr/lib/postgresql) main start'; pg_isready", 2, "")
+	f.expect("serv-b", "systemctl start postgresql postgresql@$(ls /usr/lib/postgresql)-main; su postgres -c 'pg_ctlcluster $(ls /usr/lib/postgresql) main start'; pg_isready", 2, "")
 	f.expect("serv-b", "hb_drill -y", 0, "")
 	f.expect("serv-b", fmt.Sprintf(sql, "select sum(n), current_setting(\\$\\$work_mem\\$\\$) from t"), 0, `^6\|7MB\n$`)
 	f.expect("serv-b", "cd /var/lib/postgresql; stat -c '%h %b' link sparse; getfacl -c link; getfattr -d link", 0, `^2 \d+\n1 0\n.*user:nobody:r--.*user.tag="kept"`)
@@ -111,7 +111,7 @@ func refuseBadInput(f *fresh) {
 	f.expect("serv-b", "mountpoint /var && fallocate -l $(($(stat -f -c '%a * %S' /var) - 500000)) /var/filler", 0, "")
 	f.expect("serv-a", initCommand, 1, "serv-b: the file system of /var/lib/postgresql is full"+unchanged)
 	f.expect("serv-b", "rm /var/filler", 0, "")
-	const link = "/var/lib/postgresql/15/main/pg_tblspc/1"
+	link := machines.ForRelease("/var/lib/postgresql/17/main/pg_tblspc/1")
 	f.expect("serv-a", "ln -s /opt "+link+"; "+initCommand+" -n", 0, "Copy /var/lib/postgresql, /opt of serv-a")
 	f.expect("serv-a", initCommand+" --drbd=/dev/sdb:/var/lib/postgresql; code=$?; rm "+link+"; exit $code", 1, "a tablespace, which leads to /opt"+unchanged)
 	f.expect("serv-a", initCommand, 1, "STOP postgresql.*DATA LOSS: /dev/sdb on serv-b .* ext4.*add --overwrite=/dev/sdb"+unchanged)

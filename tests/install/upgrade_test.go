@@ -33,7 +33,7 @@ func upgradePackages(t *testing.T, variable string) {
 	oldVersion, _, _ := strings.Cut(string(field), "-")
 	newDebs := machines.BuildPackages(t, "")
 
-	u := &upgradePair{fresh: newFresh(t, machines.NewServerImage(t, oldDebs, "postgresql", "fence-agents", "ipmitool")), active: "serv-a"}
+	u := &upgradePair{fresh: newFresh(t, machines.NewServerImage(t, oldDebs, "postgresql", machines.FenceAgents(), "ipmitool")), active: "serv-a"}
 	defer u.Report("upgrade")
 	u.allowSSH()
 	u.expect("serv-a", `set -e; pg_conftool set listen_addresses '*'

@@ -17,7 +17,7 @@
 //
 //	INTEROP_KERNEL=1           run at all
 //	INTEROP_KERNEL_ACCEL       kvm or tcg; without it KVM is tried
-//	INTEROP_KERNEL_PACKAGE     another kernel package of Debian
+//	INTEROP_KERNEL_PACKAGE     a kernel package of the test system, in place of Linux 6.1 from Debian 12
 //	INTEROP_KERNEL_NINE=DIR    the peer is a DRBD 9, whose modules for that kernel are there; with tlshd and
 //	                           a drbdsetup that knows --tls in DIR, and Linux 6.5 or later, TLS is tested too
 //	INTEROP_KERNEL_RELEASE     of Debian, whose kernel the tests of ublk have (trixie); trixie-backports has a newer one

@@ -56,11 +56,18 @@ func hostHas(name string) bool {
 }
 
 // FenceAgents returns the package that contains fence_ipmilan. Since Debian 13, each agent has a package of its own.
-func FenceAgents() string {
-	if hostHas("fence-agents-ipmilan") {
-		return "fence-agents-ipmilan"
+func FenceAgents() string { return ForRelease("fence-agents-ipmilan") }
+
+// debian12Names has the differences that the guides mention.
+var debian12Names = strings.NewReplacer("fence-agents-ipmilan", "fence-agents",
+	"postgresql@17-", "postgresql@15-", "postgresql/17/", "postgresql/15/", "php8.4", "php8.2", "php/8.4/", "php/8.2/")
+
+// ForRelease adapts a text with the packages, units and paths of Debian 13 to the test system.
+func ForRelease(text string) string {
+	if version, _ := os.ReadFile("/etc/debian_version"); bytes.HasPrefix(version, []byte("12.")) {
+		return debian12Names.Replace(text)
 	}
-	return "fence-agents"
+	return text
 }
 
 // PackagesEnv names a directory with the packages of the working tree, so that several stages need only one build.

@@ -91,6 +91,9 @@ func BuildSharedOn(ctx context.Context, release, dir string, logf func(string, .
 }
 
 func build(ctx context.Context, cache, dir, release string, logf func(string, ...any), shared bool, more ...string) (*Image, error) {
+	if release == "" && os.Getenv("INTEROP_KERNEL_PACKAGE") == "" {
+		release = Bookworm
+	}
 	k, err := findKernel(ctx, cache, dir, release, logf)
 	if err != nil {
 		return nil, err

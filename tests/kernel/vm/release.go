@@ -10,6 +10,9 @@ import (
 	"time"
 )
 
+// Bookworm is Debian 12. Its Linux 6.1 is the oldest kernel that is tested, and cannot resend FUSE requests.
+const Bookworm = "bookworm"
+
 // Trixie is Debian 13: its kernel has ublk.
 const Trixie = "trixie"
 
@@ -60,4 +63,15 @@ func aptOptions(ctx context.Context, cache, release string) ([]string, error) {
 		return nil, fmt.Errorf("apt-get update for %s: %w: %s", release, err, out)
 	}
 	return options, os.WriteFile(dir+"/updated", nil, 0o644)
+}
+
+// ownRelease is that of the test system. It is empty if INTEROP_KERNEL_PACKAGE chooses the kernel.
+func ownRelease() string {
+	if os.Getenv("INTEROP_KERNEL_PACKAGE") != "" {
+		return ""
+	}
+	if version, _ := os.ReadFile("/etc/debian_version"); strings.HasPrefix(string(version), "12.") {
+		return Bookworm
+	}
+	return Trixie
 }

@@ -23,7 +23,7 @@ func BuildSystem(ctx context.Context, dir string, logf func(string, ...any)) (*I
 	if err != nil {
 		cache = os.TempDir()
 	}
-	im, err := build(ctx, filepath.Join(cache, "classicha-kernel"), dir, "", logf, true, "virtio_blk")
+	im, err := build(ctx, filepath.Join(cache, "classicha-kernel"), dir, ownRelease(), logf, true, "virtio_blk")
 	if err != nil {
 		return nil, err
 	}
