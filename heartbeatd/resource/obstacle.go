@@ -10,7 +10,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
-	"example.org/classicha.git/internal/proc"
 )
 
 // Obstacle says why resource i of a group that does not run here could not be started, and how to fix that. It is empty
@@ -31,8 +30,8 @@ func (r *Runner) Obstacle(ctx context.Context, g Group, i int) string {
 		return r.jobObstacle(ctx, u)
 	case isCompose(res), res.Spec().Has(catalog.Guest):
 		return r.scriptObstacle(ctx, t)
-	case res.Spec().IsOCF():
-		return r.missingAgent(res.Spec().Agent, g.Resources[:i])
+	case res.Spec().IsOCF() && r.agentOf(res).missing(g.Resources[:i]):
+		return fmt.Sprintf("the OCF agent %s is missing or not executable (install it there)", res.Spec().Agent)
 	}
 	return ""
 }
@@ -73,25 +72,6 @@ func (r *Runner) missingScript(ctx context.Context, res Resource, earlier []Reso
 		return ""
 	}
 	return fmt.Sprintf("%s has no executable script and no systemd unit (install it there)", res.Script)
-}
-
-// missingAgent looks for [PROVIDER:]AGENT as the script OCF does.
-func (r *Runner) missingAgent(name string, earlier []Resource) string {
-	root := proc.Getenv(r.env(r.o.HaDir, nil), "OCF_ROOT") + "/resource.d/"
-	agent := name[strings.LastIndex(name, ":")+1:]
-	var paths []string
-	if provider, _, ok := strings.Cut(name, ":"); ok && provider != "" {
-		paths = []string{root + provider + "/" + agent}
-	} else {
-		providers, _ := os.ReadDir(root) // Without the directory there is no agent.
-		for _, p := range providers {
-			paths = append(paths, root+p.Name()+"/"+agent)
-		}
-	}
-	if slices.ContainsFunc(paths, isExecutable) || mayAppear(paths, earlier) {
-		return ""
-	}
-	return fmt.Sprintf("the OCF agent %s is missing or not executable (install it there)", name)
 }
 
 func isExecutable(path string) bool {

@@ -69,7 +69,7 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 	if os.Geteuid() == 0 {
 		env.Answering = sysenv.Answering // asks the network
 	}
-	runner, err := resource.New(resource.Options{HaDir: filepath.Dir(env.ScriptDir)})
+	runner, err := resource.New(resource.Options{HaDir: filepath.Dir(env.ScriptDir), Env: []string{"OCF_ROOT=" + ocfRoot(dir)}})
 	if err != nil {
 		return nil, env.Hostname, err
 	}
@@ -77,6 +77,9 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 	env.Locate = func(r config.Resource) error {
 		_, err := runner.Locate(resource.Resource{Word: r.Raw, Script: r.Script, Args: r.Args})
 		return err
+	}
+	env.Agent = func(g config.Group, i int) (problem, remedy string) {
+		return runner.AgentProblem(resource.FromConfig(g), i)
 	}
 	env.Witness, env.WitnessDisk = witness.Reached, witness.DiskProblem
 	env.Bucket = func(c *config.Config) error { return checkBucket(dir, c) }

@@ -36,7 +36,7 @@ func nodeFindings(c *config.Config, dir string) config.Findings {
 		return nil
 	}
 	return withTimeout(auditTimeout, "the checks of the disks, units and service data of "+host.Name, func() config.Findings {
-		found := host.Check(c)
+		found := append(host.Check(c), leaseFindings(c, dir)...)
 		if host.InUse {
 			found = append(found, firewallFindings(c, dir)...)
 			found = append(found, drbd.Unapplied(context.Background(), c)...)

@@ -13,6 +13,8 @@ type Env struct {
 	// Locate is how the daemon finds what runs a resource, arguments included: a
 	// template of systemd needs one, another unit takes none.
 	Locate func(r config.Resource) error
+	// Agent says why the OCF agent of a group's resource could not be run; "" means that it could, or that it has none.
+	Agent func(g config.Group, resource int) (problem, remedy string)
 	// Units finds what the settings of systemd do to the resources of a group.
 	Units func(g config.Group) []UnitProblem
 	// Mirrors reads drbd.conf. It is asked only if haresources names DRBD.

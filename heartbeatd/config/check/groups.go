@@ -17,9 +17,14 @@ func (k *checker) runnable() {
 		return
 	}
 	for _, group := range k.c.Resources.Groups {
-		for _, r := range group.Resources {
+		for i, r := range group.Resources {
 			if _, named := k.env.Script(r.Script); !named {
 				continue // said already
+			}
+			if k.env.Agent != nil {
+				if problem, remedy := k.env.Agent(group, i); problem != "" {
+					k.add(config.Fail, r.Pos, problem+": starting the group would fail", remedy)
+				}
 			}
 			err := k.env.Locate(r)
 			if err == nil {

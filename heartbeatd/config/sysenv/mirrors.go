@@ -58,6 +58,7 @@ func Mirrors(dir string) config.Mirrors {
 	var readable []string
 	for _, r := range conf.Resources {
 		m.List = append(m.List, mirror(conf, r))
+		m.Findings = withDisabledFlushes(m.Findings, conf, r)
 		secret, ok := drbd.Last(conf.Merged(r, drbd.SectionNet), "shared-secret")
 		if !ok {
 			continue
@@ -75,6 +76,26 @@ func Mirrors(dir string) config.Mirrors {
 		}
 	}
 	return m
+}
+
+// withDisabledFlushes mentions each line that turns flushes off on this node, once. That is right for some disks, so it is only advice.
+func withDisabledFlushes(found config.Findings, conf *drbd.Config, r *drbd.Resource) config.Findings {
+	if r.Me == nil {
+		return found
+	}
+	for _, v := range r.Me.Volumes {
+		for _, flush := range []struct{ option, risk string }{
+			{"disk-flushes", "lose acknowledged writes"}, {"md-flushes", "leave the disks different without notice"},
+		} {
+			o, _ := drbd.Last(conf.DiskOptions(r, v), flush.option)
+			if o.Value == "no" && !slices.ContainsFunc(found, func(f config.Finding) bool { return f.Pos == config.Pos(o.Pos) }) {
+				found = append(found, config.Finding{Level: config.Info, Pos: config.Pos(o.Pos),
+					Text:   flush.option + " is off, so a power cut can " + flush.risk,
+					Remedy: "remove the option, unless the disk's cache survives a power cut, as a battery-backed one does"})
+			}
+		}
+	}
+	return found
 }
 
 func mirror(conf *drbd.Config, r *drbd.Resource) config.Mirror {
