@@ -122,24 +122,13 @@ func (r *Runner) containersOf(ctx context.Context, services []freezer.Target, pr
 	return targets, nil
 }
 
-// dockerIDs returns the containers of the commands "docker run --name NAME" and "docker start -a NAME", and whether
-// all commands have one.
+// dockerIDs returns the containers of Docker's commands, and whether all commands have one.
 func (r *Runner) dockerIDs(ctx context.Context, commands [][]string) (ids []string, known bool) {
-	if len(commands) == 0 {
-		return nil, true
+	names, known := freezer.DockerNames(commands)
+	if len(commands) == 0 || !known {
+		return nil, known
 	}
-	args := []string{"container", "inspect", "--format={{.Id}}", "--"}
-	for _, words := range commands {
-		switch i := slices.Index(words, "--name"); {
-		case i >= 0 && i+1 < len(words):
-			args = append(args, words[i+1])
-		case len(words) > 2 && words[1] == "start":
-			args = append(args, words[len(words)-1])
-		default:
-			return nil, false
-		}
-	}
-	out, err := proc.Output(ctx, dockerLimit, "docker", args...)
+	out, err := proc.Output(ctx, dockerLimit, "docker", append([]string{"container", "inspect", "--format={{.Id}}", "--"}, names...)...)
 	return strings.Fields(out), err == nil
 }
 

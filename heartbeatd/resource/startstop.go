@@ -47,6 +47,9 @@ func (r *Runner) doScript(ctx context.Context, t target, op string, env []string
 	call := fmt.Sprintf("%s %s %s", t.shown, Resource{Args: t.pre}.argText(), op)
 	if t.script {
 		p.args = withOp(t.pre, op)
+		if op == "start" {
+			p.env = append(p.env, startMark(t))
+		}
 	} else {
 		p.args = []string{op, t.unit}
 		call = "systemctl " + op + " " + t.unit

@@ -126,6 +126,20 @@ func DockerCommands(pids []int) (commands [][]string) {
 	return commands
 }
 
+// DockerNames returns the containers of the commands "docker run --name NAME" and "docker start -a NAME", and whether all
+// commands have one.
+func DockerNames(commands [][]string) (names []string, known bool) {
+	for _, words := range commands {
+		switch i := slices.Index(words, "--name"); {
+		case i >= 0 && i+1 < len(words):
+			names = append(names, words[i+1])
+		case len(words) > 2 && words[1] == "start":
+			names = append(names, words[len(words)-1])
+		}
+	}
+	return names, len(names) == len(commands)
+}
+
 // procFile returns "" if the process has ended.
 func procFile(pid int, name string) string {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, name))

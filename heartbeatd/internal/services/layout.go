@@ -59,13 +59,19 @@ func helperScript(action, resource string) string {
 }
 
 // Gaps are what is not known about a service.
-type Gaps struct{ Data, Config, Check bool }
+type Gaps struct {
+	Data, Config, Check bool
+	MoreData            bool // Only its open files have shown where it keeps data.
+}
 
 // Explain names the gaps and their remedies. It returns "" if there are none.
 func (g Gaps) Explain(resource string) string {
 	var sentences []string
 	if g.Data {
 		sentences = append(sentences, "The data directories of "+resource+" are unknown: name all of them after the disk, as in DISK:DIR,DIR.")
+	}
+	if g.MoreData {
+		sentences = append(sentences, "The data directories of "+resource+" were taken from its open files: if it has others, name all of them after the disk, as in DISK:DIR,DIR.")
 	}
 	if g.Config {
 		sentences = append(sentences, "The configuration files of "+resource+` are unknown, so they are neither copied nor compared: add "same PATH..." to haext.cf.`)

@@ -25,6 +25,8 @@ type Service struct {
 	Data []string
 	// MoreData are like Data, but only other distributions have them.
 	MoreData []string
+	// Database is set if the server makes its data directory its working directory.
+	Database Database
 	// Boot are further units that start the service, and so must not be enabled. They may be patterns.
 	Boot []string
 	// Config are the files and directories that must be the same on all nodes.
@@ -66,6 +68,27 @@ type Service struct {
 	Listen string
 }
 
+// Database says how sure it is that a server's files are valuable.
+type Database uint8
+
+// These are the kinds of databases.
+const (
+	NoDatabase Database = iota
+	Durable
+	MayBeCache // Only a resource of its own shows that it is more than the cache of a container or an application.
+)
+
+// IsDatabase reports whether a process of a resource is a known database.
+func IsDatabase(process, resource string) bool {
+	return slices.ContainsFunc(table, func(s Service) bool {
+		if s.Database == NoDatabase || !slices.Contains(strings.Split(s.Process, "|"), process) {
+			return false
+		}
+		own := Find(resource)
+		return s.Database == Durable || own != nil && own.Name == s.Name
+	})
+}
+
 // Recovery has regular expressions for the command lines of the processes that match Service.Process.
 type Recovery struct {
 	Workers string // The I/O of these processes is progress. That of others may come from rejected clients.
@@ -86,7 +109,7 @@ const helperCheck = Helper + " check"
 var table = []Service{
 	{
 		Name: "postgresql", Account: "postgres", TestsFiles: true, Units: []string{"postgresql"},
-		Data: []string{"/var/lib/postgresql"}, MoreData: []string{"/var/lib/pgsql"},
+		Data: []string{"/var/lib/postgresql"}, MoreData: []string{"/var/lib/pgsql"}, Database: Durable,
 		// The umbrella unit starts every instance whose start.conf says "auto", and an instance can be enabled by itself.
 		Boot:         []string{"postgresql.service", "postgresql@*.service"},
 		Config:       []string{"/etc/postgresql"},
@@ -106,7 +129,7 @@ var table = []Service{
 	},
 	{
 		Name: "mariadb", Account: "mysql", TestsFiles: true, Units: []string{"mariadb", "mysql", "mysqld"},
-		Data:   []string{"/var/lib/mysql"},
+		Data: []string{"/var/lib/mysql"}, MoreData: []string{"/var/lib/mariadb"}, Database: Durable,
 		Boot:   []string{"mariadb.socket", "mariadb-extra.socket"},
 		Config: []string{"/etc/mysql"}, MoreConfig: []string{"/etc/my.cnf", "/etc/my.cnf.d"},
 		Monitor: ProtocolMonitor, Process: "mariadbd|mysqld", Recovery: Recovery{Workers: "."},
@@ -115,7 +138,7 @@ var table = []Service{
 	},
 	{
 		Name: "redis", Account: "redis", Units: []string{"redis-server", "redis"},
-		Data:   []string{"/var/lib/redis"},
+		Data: []string{"/var/lib/redis"}, Database: MayBeCache,
 		Config: []string{"/etc/redis"}, MoreConfig: []string{"/etc/redis.conf"},
 		Monitor: ProtocolMonitor, Process: "redis-server", Recovery: Recovery{Workers: "."},
 		Hint:   `Redis accepts clients at the virtual IP only if "bind" includes it and a password is set with "requirepass".`,
@@ -123,7 +146,7 @@ var table = []Service{
 	},
 	{
 		Name: "redis", NamesNoGroup: true, Account: "valkey", Units: []string{"valkey-server", "valkey"},
-		Data:    []string{"/var/lib/valkey"},
+		Data: []string{"/var/lib/valkey"}, Database: MayBeCache,
 		Config:  []string{"/etc/valkey"},
 		Monitor: ProtocolMonitor, CheckSince: "0.5.0", Process: "valkey-server", Recovery: Recovery{Workers: "."},
 		Hint:   `Valkey accepts clients at the virtual IP only if "bind" includes it and a password is set with "requirepass".`,
