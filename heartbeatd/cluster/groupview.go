@@ -106,11 +106,19 @@ type CheckResult = supervise.CheckResult
 const (
 	CheckNone     = supervise.CheckNone // the group has no monitor
 	CheckPassed   = supervise.CheckPassed
-	CheckPending  = supervise.CheckPending  // no check has passed since the start
+	CheckPending  = supervise.CheckPending  // no check has passed since the start, or a service is recovering
 	CheckUnknown  = supervise.CheckUnknown  // a check cannot tell, or is not run
 	CheckRetrying = supervise.CheckRetrying // the last check failed, but not often enough to act
 	CheckFailed   = supervise.CheckFailed
 )
+
+// KindRecovering is the kind of the problem of a service that accepts no clients, but must not be restarted.
+const KindRecovering = supervise.KindRecovering
+
+// Recovering reports whether a service of a running group has that problem. The group's Check is then CheckPending.
+func (v *View) Recovering(g GroupView) bool {
+	return g.Check == CheckPending && slices.ContainsFunc(v.Troubles, func(t Trouble) bool { return t.Kind == KindRecovering && t.Subject == g.Key })
+}
 
 func (n *Node) viewEvidence(v *View) {
 	for _, m := range n.cfg.Monitors {

@@ -33,6 +33,9 @@ type (
 		ID      uint64
 		Answer  monitor.Answer
 		Reason  string // why it is not good: one line
+
+		// Remount is the number, from 1, of a resource of the group whose file system has turned read-only or shut down, or 0.
+		Remount int
 	}
 )
 
@@ -53,7 +56,7 @@ func (n *Node) answered(ev Answered) {
 	if n.cfg.Mutated(mutation.BlameTheService) && ev.Answer == monitor.Stalled {
 		ev.Answer = monitor.Late
 	}
-	n.services.Answered(ev.Monitor, ev.ID, ev.Answer, ev.Reason)
+	n.services.Answered(ev.Monitor, ev.ID, ev.Answer, ev.Reason, ev.Remount)
 }
 
 // stepRoutine handles an event that concerns only the check of a healthy service, and reports whether it was one.

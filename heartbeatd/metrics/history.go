@@ -21,6 +21,7 @@ type course struct {
 	died   bool      // and was dead since
 	away   time.Time // since when nobody runs it; zero: somebody does, or nobody ever did
 	outage time.Duration
+	began  time.Time // The last outage began then. It is zero once a check has confirmed its end.
 }
 
 // See takes the next view.
@@ -53,7 +54,14 @@ func (h *History) follow(c *course, v *cluster.View, g *cluster.GroupView) {
 		}
 	case runs:
 		if !c.away.IsZero() {
-			c.outage, c.away = v.Now.Sub(c.away), time.Time{}
+			c.began = cmp.Or(c.began, c.away)
+			c.outage, c.away = v.Now.Sub(c.began), time.Time{}
+		}
+		if v.Recovering(*g) {
+			c.began = cmp.Or(c.began, v.Now)
+			c.outage = v.Now.Sub(c.began)
+		} else if g.Check != cluster.CheckPending && g.Check != cluster.CheckRetrying {
+			c.began = time.Time{}
 		}
 		if c.owner != "" && c.owner != v.Node && g.Owner == v.Node {
 			h.count(g.Key, cause(c, v, g))

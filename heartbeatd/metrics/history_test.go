@@ -17,6 +17,12 @@ func TestHistory(t *testing.T) {
 	group := func(owner, state string) func(*cluster.View) {
 		return func(v *cluster.View) { v.Groups[0].Owner, v.Groups[0].State = owner, state }
 	}
+	check := func(result cluster.CheckResult) func(*cluster.View) {
+		return func(v *cluster.View) { v.Groups[0].Check, v.Troubles = result, nil }
+	}
+	recovers := func(v *cluster.View) {
+		v.Groups[0].Check, v.Troubles = cluster.CheckPending, []cluster.Trouble{{Kind: cluster.KindRecovering, Subject: "web"}}
+	}
 	away, here := step{2 * time.Second, group("", "stopped")}, step{time.Second, group("serv-b", "running")}
 	for name, c := range map[string]struct {
 		steps  []step
@@ -37,7 +43,10 @@ func TestHistory(t *testing.T) {
 			away, here}, want: "[{web failback 1}]", outage: time.Second},
 		"twice":                  {steps: []step{away, here, {0, group("serv-a", "running")}, away, here}, want: "[{web standby 2}]", outage: time.Second},
 		"a restart in its place": {steps: []step{here, away, here}, want: "[{web standby 1}]", outage: time.Second},
-		"it stays away":          {steps: []step{away, away}, want: "[]"},
+		"a recovery after the start": {steps: []step{away, {0, check(cluster.CheckPending)}, here, {time.Second, recovers}, {time.Minute, recovers},
+			{time.Second, check(cluster.CheckPassed)}, {time.Hour, check(cluster.CheckPassed)}}, want: "[{web standby 1}]", outage: 62 * time.Second},
+		"a recovery in place": {steps: []step{away, here, {time.Hour, recovers}, {time.Minute, recovers}}, want: "[{web standby 1}]", outage: time.Minute},
+		"it stays away":       {steps: []step{away, away}, want: "[]"},
 	} {
 		v := cluster.View{Node: "serv-b", Now: now, AutoFailback: "off",
 			Nodes:  []cluster.NodeView{{Name: "serv-a", Status: "active"}, {Name: "serv-b", Status: "active"}},

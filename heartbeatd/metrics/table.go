@@ -23,7 +23,7 @@ var Table = []metrics.Family{
 	{Name: "heartbeat_link_late_seconds", Type: "histogram", Help: "delay of heartbeats beyond the keepalive interval", Labels: []string{"node", "link"}},
 	{Name: "heartbeat_link_lost_total", Type: "counter", Help: "number of packets from a node that were lost on this link", Labels: []string{"node", "link"}},
 	{Name: "heartbeat_takeovers_total", Type: "counter", Help: "number of times that this node has taken over a group since heartbeatd started; the cause is dead, standby, monitor or failback", Labels: []string{"group", "cause"}},
-	{Name: "heartbeat_group_outage_seconds", Type: "gauge", Help: "duration of the group's last outage", Labels: []string{"group"}},
+	{Name: "heartbeat_group_outage_seconds", Type: "gauge", Help: "duration of the group's last outage; it grows while a service is recovering", Labels: []string{"group"}},
 	{Name: "heartbeat_group_info", Type: "gauge", Help: "always 1; group is the key that the other metrics use, and name is the name from haext.cf, or else the key", Labels: []string{"group", "name", "preferred_node"}},
 	{Name: "heartbeat_monitor_seconds", Type: "gauge", Help: "duration of the last check of a monitored resource", Labels: []string{"resource"}},
 	{Name: "heartbeat_stonith_proven_timestamp_seconds", Type: "gauge", Help: "time of the last successful call of a fence device, in seconds since 1970; 0 means never", Labels: []string{"device", "node"}},

@@ -138,6 +138,9 @@ func (t text) resource(g cluster.GroupView, word, agent string) {
 	case "stopped", "failed", "unknown":
 		node, role = "", "stopped"
 	}
+	if t.v.Recovering(g) {
+		role = "starting"
+	}
 	if node == "" {
 		role = "stopped"
 	}

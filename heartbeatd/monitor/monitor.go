@@ -53,8 +53,12 @@ const (
 	InRestart // as Bad, but systemd is carrying out an operator's command for the unit
 	Blocked   // as Bad, but a full or frozen file system is the cause, so a restart would not help
 	StalePID  // as Crashed, except after a start, when the PID file may be that of an earlier process
+	NotReady  // the service accepts no clients, as in a crash recovery, and a restart would only delay that
 )
 
+// NotReadyLine turns any result of a check but a success into NotReady, if it is a line of the check's output.
+const NotReadyLine = "hb-monitor-result:recovering"
+
 func (a Answer) String() string {
-	return [...]string{"good", "bad", "late", "stalled", "mute", "degraded", "crashed", "in restart", "blocked", "stale PID"}[a]
+	return [...]string{"good", "bad", "late", "stalled", "mute", "degraded", "crashed", "in restart", "blocked", "stale PID", "not ready"}[a]
 }

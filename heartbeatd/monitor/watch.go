@@ -18,11 +18,15 @@ const (
 	Well                    // the last answer was good
 	Doubt                   // the last answers were not, but too few
 	Failed                  // it can be helped neither here nor elsewhere, or shall not be
+	Recovering              // the last answer was NotReady
 )
 
 func (s State) String() string {
-	return [...]string{"off", "restarting", "leaving", "starting", "mute", "good", "doubt", "failed"}[s]
+	return [...]string{"off", "restarting", "leaving", "starting", "mute", "good", "doubt", "failed", "recovering"}[s]
 }
+
+// Alive reports whether the service has answered since its start, and has not failed.
+func (s State) Alive() bool { return s == Well || s == Doubt || s == Recovering }
 
 // Watch is one resource on the node that runs it. Its owner puts the questions that Due asks for, and carries out
 // what a failure leads to.
@@ -31,7 +35,7 @@ type Watch struct {
 	State  State
 	Reason string // of the last answer that was not good
 
-	// Warning is the reason of the last answer if that was Degraded, and otherwise empty.
+	// Warning is the reason of the last answer if that was Degraded or NotReady, and otherwise empty.
 	Warning string
 
 	asked   bool // a question is under way
@@ -125,11 +129,15 @@ func (w *Watch) Answer(now time.Time, a Answer, reason string) (failure bool) {
 		w.stalled = time.Time{}
 	}
 	switch a {
-	case Good, Degraded:
-		if w.State != Well && w.State != Doubt {
+	case Good, Degraded, NotReady:
+		if !w.State.Alive() {
 			w.enter(Well, now)
 		}
 		w.State, w.bad, w.upBy, w.Warning = Well, 0, time.Time{}, ""
+		if a == NotReady { // The next check follows soon, because it ends the outage.
+			w.State, w.Warning = Recovering, cmp.Or(reason, "the check reports a recovery")
+			return false
+		}
 		if a == Degraded {
 			w.Warning = cmp.Or(reason, "the check reports a warning")
 		}
@@ -155,7 +163,7 @@ func (w *Watch) Answer(now time.Time, a Answer, reason string) (failure bool) {
 	switch w.State {
 	case Starting:
 		failure = !now.Before(w.upBy) || a == Crashed // Waiting cannot help a service that has ended.
-	case Well, Doubt:
+	case Well, Doubt, Recovering:
 		w.State = Doubt
 		w.bad++
 		failure = w.bad >= w.Fall || a == Crashed || a == StalePID
@@ -173,7 +181,7 @@ func (w *Watch) Excuse(now time.Time, reason string, wait time.Duration) {
 	switch w.State {
 	case Failed:
 		w.next = now.Add(w.Interval)
-	case Well, Unable:
+	case Well, Unable, Recovering:
 		w.State, w.Reason = Doubt, reason
 	default:
 		w.Reason = reason
@@ -229,7 +237,7 @@ func (w *Watch) Started(now time.Time) { w.memory.Starts = append(w.memory.Start
 
 // Recovered tells that it has been well for so long that its failures count no more.
 func (w *Watch) Recovered(now time.Time) bool {
-	return (w.State == Well || w.State == Doubt) && now.Sub(w.since) >= w.Within
+	return w.State.Alive() && now.Sub(w.since) >= w.Within
 }
 
 // Forget drops what is remembered of failures, and returns how many there were. One that failed for good is started

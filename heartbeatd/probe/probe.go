@@ -170,7 +170,9 @@ func (p *Prober) statusOnly(ctx context.Context, q Question) Result {
 	return r
 }
 
-func works(r Result) bool { return r.Answer == monitor.Good || r.Answer == monitor.Degraded }
+func works(r Result) bool {
+	return r.Answer == monitor.Good || r.Answer == monitor.Degraded || r.Answer == monitor.NotReady
+}
 
 func unknown(format string, args ...any) Result { return says(monitor.Mute, format, args...) }
 

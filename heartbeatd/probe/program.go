@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/monitor"
@@ -35,7 +36,19 @@ func (p *Prober) program(ctx context.Context, q Question) Result {
 	if err != nil {
 		return unstarted(q.Check.Target, err)
 	}
-	return p.blame(p.history(q.Turn), o, judgeProgram(q.Check.Target, q.Codes, o))
+	return p.blame(p.history(q.Turn), o, notReady(o, judgeProgram(q.Check.Target, q.Codes, o)))
+}
+
+// notReady applies monitor.NotReadyLine.
+func notReady(o outcome, r Result) Result {
+	isMark := func(l string) bool { return strings.TrimSpace(l) == monitor.NotReadyLine }
+	if r.Answer == monitor.Good || !slices.ContainsFunc(strings.Split(o.stdout, "\n"), isMark) {
+		return r
+	}
+	if r.Answer = monitor.NotReady; strings.Contains(r.Reason, monitor.NotReadyLine) { // It was the first line.
+		r.Reason = line(strings.ReplaceAll(o.stdout, monitor.NotReadyLine, "") + o.stderr)
+	}
+	return r
 }
 
 func judgeProgram(path string, codes monitor.Codes, o outcome) Result {

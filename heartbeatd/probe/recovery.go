@@ -38,7 +38,7 @@ func judgesRecovery(q Question, r Result) bool {
 	return r.Answer != monitor.Late && path.Base(q.Check.Target) == path.Base(services.Helper)
 }
 
-// judgeRecovery makes a warning of a recovery that makes progress, because a restart would begin it again. It makes a
+// judgeRecovery answers NotReady for a recovery that makes progress, because a restart would begin it again. It makes a
 // failure of one that has made none for limit, although a check such as pg_isready only warns.
 func (h *history) judgeRecovery(now time.Time, r Result, s recovery.Sample, limit time.Duration) Result {
 	h.recoveryMu.Lock()
@@ -50,8 +50,8 @@ func (h *history) judgeRecovery(now time.Time, r Result, s recovery.Sample, limi
 	case !h.recovery.Add(now, s):
 	case limit > 0 && h.recovery.Stalled(limit):
 		r.Answer, r.Reason = monitor.Bad, "the crash recovery has made no progress for "+limit.String()
-	case failed && (s.Busy || !h.recovery.Stalled(recoveryIdle)):
-		r.Answer, r.Reason = monitor.Degraded, line("crash recovery is in progress: "+r.Reason)
+	case r.Answer == monitor.Degraded, failed && (s.Busy || !h.recovery.Stalled(recoveryIdle)):
+		r.Answer, r.Reason = monitor.NotReady, line("crash recovery is in progress: "+r.Reason)
 	}
 	return r
 }

@@ -19,15 +19,15 @@ func TestRecoveryIsJudgedByItsProgress(t *testing.T) {
 		check, want monitor.Answer
 	}{
 		{"no recovery", 0, nil, false, monitor.Bad, monitor.Bad},
-		{"it begins", 0, map[int]string{7: "1"}, false, monitor.Bad, monitor.Degraded},
-		{"progress", time.Hour, map[int]string{7: "2"}, false, monitor.Late, monitor.Degraded},
-		{"a long fsync", time.Minute, map[int]string{7: "2"}, true, monitor.Bad, monitor.Degraded},
+		{"it begins", 0, map[int]string{7: "1"}, false, monitor.Bad, monitor.NotReady},
+		{"progress", time.Hour, map[int]string{7: "2"}, false, monitor.Late, monitor.NotReady},
+		{"a long fsync", time.Minute, map[int]string{7: "2"}, true, monitor.Bad, monitor.NotReady},
 		{"it sleeps", 0, map[int]string{7: "2"}, false, monitor.Bad, monitor.Bad},
-		{"it sleeps, and the check warns", 0, map[int]string{7: "2"}, false, monitor.Degraded, monitor.Degraded},
+		{"it sleeps, and the check warns", 0, map[int]string{7: "2"}, false, monitor.Degraded, monitor.NotReady},
 		{"the start timeout", time.Hour, map[int]string{7: "2"}, true, monitor.Degraded, monitor.Bad},
 		{"a crash loop", 0, map[int]string{8: "1"}, true, monitor.Bad, monitor.Bad},
 		{"it has recovered", 0, nil, false, monitor.Good, monitor.Good},
-		{"the next crash", time.Hour, map[int]string{9: "1"}, false, monitor.Bad, monitor.Degraded},
+		{"the next crash", time.Hour, map[int]string{9: "1"}, false, monitor.Bad, monitor.NotReady},
 	} {
 		now = now.Add(step.after)
 		if got := h.judgeRecovery(now, Result{Answer: step.check}, recovery.Sample{IO: step.io, Busy: step.busy}, 15*time.Minute); got.Answer != step.want {

@@ -25,7 +25,7 @@ func (p *Prober) status(ctx context.Context, q Question) Result {
 	if !ok {
 		r = judgeStatus(q, o)
 	}
-	return p.blame(p.history(q.Turn), o, r)
+	return p.blame(p.history(q.Turn), o, notReady(o, r))
 }
 
 // judgeStatus reads the answer of a script in the style of Heartbeat or LSB.

@@ -84,6 +84,7 @@ func Episodes(records []Record) (all []*Episode) {
 		b.read(r)
 	}
 	b.close()
+	b.applyRecoveries()
 	if !slices.ContainsFunc(b.all, func(e *Episode) bool { return e.Number > 0 }) {
 		for i, e := range b.all {
 			e.Number = i + 1
@@ -108,6 +109,8 @@ type builder struct {
 	reloading map[string]bool
 
 	failed *Episode // The last episode has ended with a failed start, so its outage goes on.
+
+	recoveries []*recovery
 }
 
 // pending is a step that still runs, and the process that does it.
@@ -255,6 +258,10 @@ func (b *builder) read(r Record) {
 		b.started(r, node, node+" boots")
 	case running.MatchString(text):
 		b.step(r)
+	case recovering.MatchString(text):
+		b.beginRecovery(r, recovering.FindStringSubmatch(text)[1])
+	case recovered.MatchString(text):
+		b.endRecovery(r, recovered.FindStringSubmatch(text)[1])
 	}
 	if (r.Why || r.Number > 0) && b.now != nil && r.At.Sub(b.busy) <= together {
 		b.now.Reasons = append(b.now.Reasons, text)
@@ -306,6 +313,7 @@ func (b *builder) step(r Record) {
 	if s.Op == "stop" {
 		b.lost(r.At, false)
 	}
+	b.supersedeRecoveries(s)
 	e.Steps = append(e.Steps, s)
 	b.last[r.Node] = pending{len(e.Steps) - 1, r.Process}
 }

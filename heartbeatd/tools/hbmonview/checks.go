@@ -47,7 +47,7 @@ func checkStyle(state string) screen.Style {
 	switch state {
 	case "good":
 		return screen.Green
-	case "starting", "restarting", "leaving":
+	case "starting", "recovering", "restarting", "leaving":
 		return screen.Cyan
 	case "failed":
 		return screen.Red | screen.Bold

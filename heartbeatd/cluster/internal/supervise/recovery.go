@@ -79,7 +79,7 @@ func (s *Supervisor) restart(i int) {
 }
 
 // firstFailed returns the resource at which the restart for monitor i begins. An earlier resource whose last check has
-// failed is the likely cause, even if its monitor has not counted enough failed checks yet.
+// failed is the likely cause, even if its monitor has not counted enough failed checks yet, or waits for its next restart.
 func (s *Supervisor) firstFailed(i int) int {
 	g := s.Monitors[i].Group
 	from := min(s.services[i].from, s.groups[g].halted)
@@ -90,9 +90,12 @@ func (s *Supervisor) firstFailed(i int) int {
 		from = min(from, index) // A file system that has seen I/O errors must be mounted again.
 	}
 	for _, o := range s.groups[g].monitors {
-		if m := &s.services[o]; m.State == monitor.Doubt && m.down && m.Action != monitor.Alert {
+		if m := &s.services[o]; (m.State == monitor.Doubt || m.State == monitor.Failed) && m.down && m.Action != monitor.Alert {
 			from = min(from, s.Monitors[o].Resource)
 		}
+	}
+	if remount := s.services[i].remount; remount > 0 {
+		from = min(from, remount-1)
 	}
 	return from
 }

@@ -17,7 +17,7 @@ type CheckResult string
 const (
 	CheckNone     CheckResult = "none" // the group has no monitor
 	CheckPassed   CheckResult = "passed"
-	CheckPending  CheckResult = "pending"  // no check has passed since the start
+	CheckPending  CheckResult = "pending"  // no check has passed since the start, or a service is recovering
 	CheckUnknown  CheckResult = "unknown"  // a check cannot tell, or is not run
 	CheckRetrying CheckResult = "retrying" // the last check failed, but not often enough to act
 	CheckFailed   CheckResult = "failed"

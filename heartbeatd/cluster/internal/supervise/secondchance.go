@@ -145,7 +145,7 @@ func (s *Supervisor) chanceLetter(g int) byte {
 		case m.State == monitor.Unable:
 		case m.failing:
 			return chanceFailed
-		case m.State == monitor.Well, m.State == monitor.Doubt:
+		case m.State.Alive():
 			passed = true
 		default:
 			pending = true

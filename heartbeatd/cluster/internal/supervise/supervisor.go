@@ -98,6 +98,7 @@ type service struct {
 	passedAt  time.Time // when the last check that passed began
 	restartAt time.Time // when an operator's restart was first seen after that check
 	down      bool      // the last check has failed, and not by a timeout
+	remount   int       // the last check has found the file system of this resource, counted from 1, read-only or shut down
 
 	heard time.Time // the last conclusive answer, or when the checks began
 	stall string    // why the answers since then were inconclusive
@@ -233,9 +234,13 @@ func (s *Supervisor) JobBegins(groups []int) {
 }
 
 // Answered takes the result of a check of monitor i. The ID 0 is no result, but a request to check at once.
-func (s *Supervisor) Answered(i int, id uint64, answer monitor.Answer, reason string) {
+// remount is as in service.
+func (s *Supervisor) Answered(i int, id uint64, answer monitor.Answer, reason string, remount int) {
 	if i < 0 || i >= len(s.services) {
 		return
+	}
+	if m := &s.services[i]; id == m.ask && m.Asked() {
+		m.remount = remount
 	}
 	switch m := &s.services[i]; {
 	case id == 0:
@@ -262,11 +267,11 @@ func (s *Supervisor) judge(i int, answer monitor.Answer, reason string) {
 	was, warning := m.State, m.Warning
 	m.took = now.Sub(m.askedAt)
 	m.down = isDown(answer)
-	if answer == monitor.Good || answer == monitor.Degraded {
+	if answer == monitor.Good || answer == monitor.Degraded || answer == monitor.NotReady {
 		m.passedAt, m.restartAt = m.askedAt, time.Time{}
 	}
 	failure := m.Answer(now, answer, reason)
-	if g := &s.groups[at.Group]; m.State == monitor.Well && at.Resource == g.halted {
+	if g := &s.groups[at.Group]; (m.State == monitor.Well || m.State == monitor.Recovering) && at.Resource == g.halted {
 		g.halted++ // It has been started by other means.
 	}
 	switch {
@@ -274,13 +279,18 @@ func (s *Supervisor) judge(i int, answer monitor.Answer, reason string) {
 		s.failed(i, at.Resource, reason)
 	case m.State == monitor.Doubt && was == monitor.Well:
 		s.out.Logf(model.Info, "%s failed a check: %s", s.title(i), reason)
+	case m.State == monitor.Recovering && was != monitor.Recovering:
+		m.failing = false
+		s.out.Logf(model.Warn, "%s is recovering, and accepts no clients: %s", s.title(i), m.Warning)
+	case m.State == monitor.Well && was == monitor.Recovering:
+		s.out.Logf(model.Info, "%s accepts clients again", s.title(i))
 	case m.State == monitor.Well && m.failing:
 		m.failing = false
 		s.out.Logf(model.Info, "%s is healthy again", s.title(i))
 	case m.State == monitor.Unable && was != monitor.Unable:
 		s.out.Logf(model.Warn, "the health of %s is unknown: %s", s.title(i), reason)
 	}
-	if m.Warning != "" && warning == "" {
+	if m.State == monitor.Well && m.Warning != "" && (warning == "" || was == monitor.Recovering) {
 		s.out.Logf(model.Warn, "%s works, but its check warns: %s", s.title(i), m.Warning)
 	}
 }

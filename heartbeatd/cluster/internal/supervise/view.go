@@ -18,7 +18,7 @@ type CheckView struct {
 	Resource     string    `json:"resource"` // its word in haresources
 	Group        string    `json:"group"`
 	Node         string    `json:"node"`
-	State        string    `json:"state"` // starting, good, doubt, restarting, leaving, failed, mute; moved: it was given up there; off
+	State        string    `json:"state"` // starting, recovering, good, doubt, restarting, leaving, failed, mute; moved: it was given up there; off
 	FailCount    int       `json:"fail_count"`
 	RestartsLeft int       `json:"restarts_left"`
 	Restarts     int       `json:"restarts"` // how many there may be within the time that counts
@@ -74,6 +74,8 @@ const (
 	KindUnknown  = "service_unknown"
 	KindDegraded = "service_degraded"
 	KindBarred   = "group_barred"
+
+	KindRecovering = "service_recovering"
 )
 
 // overdueSlack is added to the interval and the timeout of a monitor before its answer is overdue.
@@ -137,6 +139,8 @@ func (s *Supervisor) trouble(i int) model.Trouble {
 		return trouble(KindBarred, "group %s has left %s, since %s failed there", label, node, name).Quote(": ", m.Reason).Advise(problem.InBrackets, "hb cleanup forgets that")
 	case runs && overdue:
 		return trouble(KindUnknown, isUnknown, service, node).Quote(": ", cmp.Or(m.stall, "its check is overdue"))
+	case m.State == monitor.Recovering:
+		return trouble(KindRecovering, "%s accepts no clients on %s", service, node).Quote(": ", m.Warning)
 	case m.Warning != "":
 		return trouble(KindDegraded, "%s works on %s, but its check warns", service, node).Quote(": ", m.Warning)
 	}

@@ -28,7 +28,7 @@ const quietTime = 5 * time.Minute
 // busyTime is how long a check waits before it looks for signs of load. It is shorter than the timeout of the monitor.
 const busyTime = 6 * time.Second
 
-// check returns an exit code, and the rest of a sentence about the service.
+// check returns a result, and the rest of a sentence about the service.
 func check(ctx context.Context, host *audit.Host, word, runDir string, busyAfter time.Duration) (int, string) {
 	memo, all := filepath.Join(runDir, "hb_service."+url.PathEscape(word)), sync.OnceValue(processes)
 	if row := services.Find(word); row != nil && row.Instances {
@@ -50,14 +50,14 @@ func check(ctx context.Context, host *audit.Host, word, runDir string, busyAfter
 	case readProcess(pid).suspended(), in.Unit["FreezerState"] == "frozen":
 		return failed, fmt.Sprintf("is suspended (PID %d)", pid)
 	case in.Unit["ActiveState"] == "activating":
-		return degraded, "is starting or recovering"
+		return recovering, "is starting or recovering"
 	}
 	list, err := sockets.Endpoints(pid)
 	if err != nil {
 		return unknown, "cannot be checked: " + err.Error()
 	}
 	if len(list) == 0 { // Cyrus opens its sockets after it has recovered its databases.
-		return degraded, "does not listen for connections yet"
+		return recovering, "does not listen for connections yet"
 	}
 	p := protocols[in.Row.Name]
 	if in.Row.Name == "mariadb" {
@@ -77,23 +77,29 @@ func check(ctx context.Context, host *audit.Host, word, runDir string, busyAfter
 	if err == nil && in.Row.Name == "redis" {
 		values, _ := in.Settings()
 		answer.talk = askRedisState(pid, values["requirepass"], memo+".login")
-		if warning, ok := errors.AsType[warningError](answer.run(first, tlsConfig(in))); ok {
-			return degraded, string(warning)
+		if state := answer.run(first, tlsConfig(in)); isAnswer(state) {
+			return exitCode(state), state.Error()
 		}
 	}
 	if err == nil {
 		return healthy, "answers " + answer.String()
 	}
-	if exitCode(err) == degraded {
-		return degraded, err.Error()
+	if isAnswer(err) {
+		return exitCode(err), err.Error()
 	}
 	return exitCode(err), fmt.Sprintf("does not answer %s: %v", answer, err)
 }
+
+// isAnswer reports whether an error is what a running server has said about itself.
+func isAnswer(err error) bool { return exitCode(err) == degraded || exitCode(err) == recovering }
 
 // exitCode classifies the error of an attempt. A lack of resources in the check itself says nothing about the service.
 func exitCode(err error) int {
 	if _, ok := errors.AsType[warningError](err); ok {
 		return degraded
+	}
+	if _, ok := errors.AsType[closedError](err); ok {
+		return recovering
 	}
 	if errno, _ := errors.AsType[syscall.Errno](err); slices.Contains([]syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.EACCES}, errno) {
 		return unknown
@@ -209,7 +215,7 @@ func firstAnswer(ctx context.Context, all []attempt, conf *tls.Config) (int, err
 		}
 		select {
 		case i := <-done:
-			if errs[i] == nil || exitCode(errs[i]) == degraded {
+			if errs[i] == nil || isAnswer(errs[i]) {
 				return i, errs[i]
 			}
 			ended++

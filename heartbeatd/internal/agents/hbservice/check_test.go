@@ -35,7 +35,7 @@ var answers = []struct {
 	{"mariadb", mysqlPacket(0, "\x0a10.11-MariaDB"), failed},
 	{"redis", "+PONG\r\n", healthy},
 	{"redis", "-NOAUTH Authentication required.\r\n", healthy},
-	{"redis", "-LOADING Redis is loading the dataset in memory\r\n", degraded},
+	{"redis", "-LOADING Redis is loading the dataset in memory\r\n", recovering},
 	{"redis", "\n", failed},
 	{"cyrus", "* OK server ready\r\n", healthy},
 	{"cyrus", "* BYE [ALERT] maintenance\r\n", degraded},

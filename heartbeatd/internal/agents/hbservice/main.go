@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/audit"
+	"example.org/classicha.git/heartbeatd/monitor"
 )
 
 const usage = `usage: hb_service check|layout|prepare RESOURCE
@@ -21,13 +22,24 @@ const usage = `usage: hb_service check|layout|prepare RESOURCE
   prepare  change its settings so that it can run on a mirror
 `
 
-// The exit codes of a Nagios plugin.
+// The results of a check. The first four are the exit codes of a Nagios plugin.
 const (
 	healthy = iota
 	degraded
 	failed
 	unknown
+	recovering // The exit code is that of degraded, and a line of the output tells them apart.
 )
+
+// report prints the result of a check, and returns the exit code.
+func report(stdout io.Writer, word string, result int, text string) int {
+	_, _ = fmt.Fprintln(stdout, word, text)
+	if result != recovering {
+		return result
+	}
+	_, _ = fmt.Fprintln(stdout, monitor.NotReadyLine)
+	return degraded
+}
 
 // checkTimeout is longer than the timeout of the monitor, which can tell a stalled machine from a hung service.
 const checkTimeout = time.Minute
@@ -48,9 +60,8 @@ func Main(args []string, confDir, runDir string, stdout, stderr io.Writer) int {
 	case "check":
 		ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 		defer cancel()
-		code, text := check(ctx, host, word, runDir, busyTime)
-		_, _ = fmt.Fprintln(stdout, word, text)
-		return code
+		result, text := check(ctx, host, word, runDir, busyTime)
+		return report(stdout, word, result, text)
 	case "layout":
 		err = json.NewEncoder(stdout).Encode(host.Layout(word))
 	default:

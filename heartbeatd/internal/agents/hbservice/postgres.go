@@ -58,6 +58,8 @@ func checkPostgres(ctx context.Context, host *audit.Host, in audit.Instance, all
 	return combine(list)
 }
 
+var bestFirst = []int{healthy, degraded, recovering, failed}
+
 // combine returns the worst verdict.
 func combine(list []*postmaster) (int, string) {
 	if len(list) == 1 {
@@ -74,13 +76,13 @@ func combine(list []*postmaster) (int, string) {
 	code, text := healthy, fmt.Sprintf("answers in all %d instances", len(list))
 	for _, s := range list {
 		own, name := s.code, s.unit
-		if own == unknown || own == failed && !isMain(s) && slices.ContainsFunc(list, isMain) {
+		if own == unknown || (own == failed || own == recovering) && !isMain(s) && slices.ContainsFunc(list, isMain) {
 			own = degraded
 		}
 		if name == "" {
 			name = fmt.Sprint("PID ", s.pid)
 		}
-		if own > code {
+		if slices.Index(bestFirst, own) > slices.Index(bestFirst, code) {
 			code, text = own, fmt.Sprintf("(%s) %s", name, s.text)
 			if s.code == failed && own == degraded && s.unit != "" { // The cluster will not restart it.
 				text = fmt.Sprintf(`has an instance that %s; run "systemctl restart %s"`, s.text, s.unit)
@@ -162,7 +164,7 @@ func (s *postmaster) check(ctx context.Context, host *audit.Host, memo *postgres
 		if inDrill() { // A drill accepts a warning, but no database has been tested yet.
 			return unknown, string(reason)
 		}
-		return degraded, string(reason)
+		return recovering, string(reason)
 	}
 	if err == nil || inDrill() && exitCode(err) == degraded {
 		if code, err := s.databases(ctx, memo); err != nil {
@@ -242,8 +244,8 @@ func (s *postmaster) ask(ctx context.Context, host *audit.Host, memo *postgresMe
 		}
 	}).Stop()
 	err := s.connect(ctx, host, memo)
-	switch _, closed := errors.AsType[closedError](err); {
-	case err == nil, closed, exitCode(err) == degraded:
+	switch {
+	case err == nil, isAnswer(err):
 		return err
 	case isHangUp(err):
 		return errHangsUp

@@ -51,13 +51,21 @@ func askRedis(c io.ReadWriter, words ...string) (string, error) {
 	return "", unexpected(line)
 }
 
-var redisUnready = regexp.MustCompile(`^(LOADING|BUSY|MISCONF|MASTERDOWN|ERR max number of clients)`)
+var (
+	redisLoading = regexp.MustCompile(`^LOADING`)
+	redisUnready = regexp.MustCompile(`^(BUSY|MISCONF|MASTERDOWN|ERR max number of clients)`)
+)
+
+const errLoading closedError = "is loading its data"
 
 // pingRedis also accepts a demand for a password.
 func pingRedis(c io.ReadWriter) error {
 	_, err := askRedis(c, "PING")
 	if _, replied := errors.AsType[redisError](err); !replied {
 		return err
+	}
+	if isRedisReply(err, redisLoading) {
+		return errLoading
 	}
 	if redisUnready.MatchString(err.Error()) {
 		return warningError(fmt.Sprintf("refuses commands: %.100q", err))

@@ -57,6 +57,8 @@ func askRedisState(pid int, password, memoFile string) func(io.ReadWriter) error
 		switch {
 		case errors.Is(err, net.ErrClosed): // The time is up.
 			return warningError(`answers PING, but leaves commands waiting; it is overloaded, or "CLIENT PAUSE" is in effect`)
+		case isRedisReply(err, redisLoading):
+			return errLoading
 		case isRedisReply(err, redisUnready), isRedisReply(err, redisUnwritable):
 			return warningError(fmt.Sprintf("refuses writes: %.100q", err))
 		case isRedisReply(err, redisWrongPassword) && password != "":

@@ -66,6 +66,8 @@ func (j *judge) secondOwner(g cluster.GroupView) {
 // checks judges the evidence that a running group works. The active node reports failed and unknown checks as troubles.
 func (j *judge) checks(g cluster.GroupView) {
 	switch {
+	case j.v.Recovering(g):
+		j.moving(g, "recovering on "+g.Owner)
 	case g.Check == cluster.CheckPending:
 		j.moving(g, "waiting for its first successful check on "+g.Owner)
 	case g.Check == cluster.CheckRetrying:
@@ -86,7 +88,10 @@ func (j *judge) moving(g cluster.GroupView, doing string) {
 		j.add(byCount, "group_moving", g.Key, node, text)
 	case age > j.history.slowAfter(g):
 		// The problem is this node's own, so that it stays the same one while the group changes its owner.
-		j.add(byText, kindGroupSlow, g.Key, j.v.Node, fmt.Sprintf("group %s has been unavailable for %s and is %s", g.Label(), wording.Age(age), doing))
+		slow := j.add(byText, kindGroupSlow, g.Key, j.v.Node, fmt.Sprintf("group %s has been unavailable for %s and is %s", g.Label(), wording.Age(age), doing))
+		if j.v.Recovering(g) { // The check has confirmed that clients are refused.
+			slow.Severity = Critical
+		}
 	case g.State == "stopped" && waitsForInitdead(j.v):
 		j.add(byText, kindGroupUnavailable, g.Key, node, text+whyStopped(j.v)).Severity = Critical
 	case !j.history.degraded && !j.history.holds(condition{neverAvailable, g.Key}):

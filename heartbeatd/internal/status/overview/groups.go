@@ -44,14 +44,16 @@ const (
 	stateStarting  = "starting"
 	stateUp        = "up"
 	stateStopped   = "stopped"
+
+	stateRecovering = "recovering"
 )
 
 // states lists the states of a group, the most alarming first.
-var states = []string{stateTwice, stateDown, stateFailing, stateSuspended, stateUnreached, stateUnknown, stateStopping, stateStarting, stateUp, stateStopped}
+var states = []string{stateTwice, stateDown, stateFailing, stateSuspended, stateRecovering, stateUnreached, stateUnknown, stateStopping, stateStarting, stateUp, stateStopped}
 
 var stateSeverities = map[string]string{
 	stateTwice: health.Critical, stateDown: health.Critical, stateFailing: health.Critical, stateSuspended: health.Critical,
-	stateUnreached: health.Warning, stateUnknown: health.Warning, stateStopping: health.Busy, stateStarting: health.Busy, stateUp: health.OK,
+	stateRecovering: health.Warning, stateUnreached: health.Warning, stateUnknown: health.Warning, stateStopping: health.Busy, stateStarting: health.Busy, stateUp: health.OK,
 }
 
 func (f *facts) groups() []Group {
@@ -119,6 +121,8 @@ func (f *facts) runningState(g cluster.GroupView) (state, note string) {
 		return stateTwice, ""
 	case oneOf(outage.Kind, cluster.KindMirrorSuspended, "groups_paused"):
 		return stateSuspended, ""
+	case f.Recovering(g) && oneOf(outage.Kind, "", "group_slow"):
+		return stateRecovering, ""
 	case outage.Kind != "", g.Check == cluster.CheckFailed:
 		return stateFailing, ""
 	case f.node(g.Owner).Status == "dead", f.has("heartbeat_late", g.Owner):

@@ -117,6 +117,13 @@ While the service is being restarted, the text says for how long the restart has
 		Manual: "A monitored service works, but its check reports a warning.",
 	},
 	{
+		Kind: "service_recovering", Severity: Busy, Rank: 150, Runbook: "a-service-has-failed",
+		Causes: []Effect{{When: SameSubject, Traits: Outage, Kinds: []string{"group_moving"}}},
+		Next:   []Step{{Text: "A restart or a switchover would begin the recovery again. To wait for its end", Command: "hb status --wait"}},
+		Manual: `A service accepts no clients, as in a crash recovery, and is left alone while it makes progress.
+Its group is unavailable, so \fBgroup_slow\fR follows, and is then CRITICAL.`,
+	},
+	{
 		Kind: "check_retrying", Severity: Warning, Traits: OwnWords | Symptom, Runbook: "a-service-has-failed",
 		Next:   []Step{wait},
 		Manual: "The last check of a group failed and is being repeated.",
