@@ -14,6 +14,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/needs"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
@@ -42,6 +43,7 @@ type Answers struct {
 	Disk     string // the same name on both nodes; "": none
 	Mount    string
 	Binds    []string // the data directories, if there are several
+	Local    []string // data directories that stay on each node's own disk
 	Name     string   // of the first group; "": after its service
 	FSType   string   // "": ext4
 	Sync     bool     // The mirror is mounted with the option sync.
@@ -278,7 +280,7 @@ func (a *Answers) layout(word string) services.Layout {
 func (a *Answers) Unknowns() (list []string) {
 	for _, word := range a.Services {
 		gaps := a.layout(word).Gaps
-		gaps.Data = gaps.Data && !a.namedDirs
+		gaps.Data, gaps.MoreData = gaps.Data && !a.namedDirs, gaps.MoreData && !a.namedDirs
 		gaps.Config = gaps.Config && !a.sets("same", "")
 		gaps.Check = gaps.Check && !slices.ContainsFunc(a.Lines, func(l Line) bool {
 			words := strings.Fields(l.Text)
@@ -297,7 +299,22 @@ func (a *Answers) DataDir() string {
 	for _, name := range a.Services {
 		dirs = append(dirs, a.layout(name).Data...)
 	}
+	dirs = slices.DeleteFunc(dirs, func(dir string) bool { return needs.Within(dir, a.Local...) })
 	return strings.Join(outermost(dirs), ",")
+}
+
+// AddLocal takes directories or files whose data need not fail over, separated by commas. It must precede SetDisk.
+func (a *Answers) AddLocal(s string) error {
+	for dir := range strings.SplitSeq(s, ",") {
+		if err := word("path", dir, "a directory such as /var/lib/app/index"); err != nil {
+			return err
+		}
+		if !path.IsAbs(dir) {
+			return fmt.Errorf("%q is not an absolute path; use a directory such as /var/lib/app/index", dir)
+		}
+		a.Local = append(a.Local, path.Clean(dir))
+	}
+	return nil
 }
 
 // outermost leaves out the directories that are repeated or lie inside another one.
@@ -323,7 +340,7 @@ var systemDirs = []string{
 func (a *Answers) SetDisk(s string) error {
 	disk, mount := s, a.DataDir()
 	if mount == "" && path.IsAbs(s) && len(a.Services) > 0 && (!strings.Contains(s, ":") || strings.HasPrefix(s, "/dev/disk/") && !strings.Contains(s, ":/")) {
-		return fmt.Errorf("the data directories of %s are unknown; check its spelling, or name them after the disk, as in %s:/srv/data", a.Services[len(a.Services)-1], s)
+		return fmt.Errorf("the data directories of %s are unknown; check its spelling, start it so that they can be observed, or name them after the disk, as in %s:/srv/data", a.Services[len(a.Services)-1], s)
 	}
 	if i := strings.Index(s, ":/"); i >= 0 { // The names in /dev/disk/by-path contain colons.
 		disk, mount = s[:i], s[i+1:]
@@ -345,6 +362,9 @@ func (a *Answers) SetDisk(s string) error {
 		}
 		if dir = path.Clean(dir); slices.Contains(systemDirs, dir) || strings.HasPrefix(dir, "/dev/") {
 			return fmt.Errorf("%s is a system directory and cannot be the mount point; use the service's data directory, such as /srv/data", dir)
+		}
+		if needs.Within(dir, a.Local...) {
+			return fmt.Errorf("%s is to be mirrored, but --unmirrored covers it; name only what stays on each node's own disk", dir)
 		}
 		dirs = append(dirs, dir)
 	}

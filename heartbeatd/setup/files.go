@@ -224,6 +224,9 @@ func (a *Answers) serviceLines(t *text, listed []string) {
 	if len(same) > 0 {
 		t.explained("same "+strings.Join(same, " "), "warn if this differs between the nodes; hb apply copies it")
 	}
+	if len(a.Local) > 0 {
+		t.explained("proofs_exclude "+strings.Join(a.Local, " "), "this data stays on each node's own disk")
+	}
 }
 
 // Undeliverable returns the mail addresses that are left out, because this machine cannot send mail.

@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/agents/vm"
+	"example.org/classicha.git/heartbeatd/internal/writes"
 )
 
 // Host is the node that is audited. System fills it in for the running system.
@@ -23,6 +24,8 @@ type Host struct {
 	InUse   bool    // ConfDir is the configuration that heartbeat reads at boot
 	Mounts  []Mount // what is mounted now
 
+	// Damage says what the kernel or the daemon has recorded about errors in the file system for a mount point. It may be nil.
+	Damage func(dir string) string
 	// Mirrors reads drbd.conf.
 	Mirrors func() config.Mirrors
 	// Attached reports whether a DRBD resource is up and uses its local disk.
@@ -31,6 +34,10 @@ type Host struct {
 	Show func(unit string) Unit
 	// Ask runs a program of a service that prints its settings. It may be nil.
 	Ask func(program string, args ...string) (string, error)
+	// AskAsNobody is Ask for a program that must not be able to change the service's data. It may be nil.
+	AskAsNobody func(program string, args ...string) (string, error)
+	// Observe is writes.Observe. It may be nil.
+	Observe func(writes.Query) []writes.Usage
 	// Libvirt runs the commands that examine guests. Without it, they are not examined.
 	Libvirt *vm.Node
 	// HelperDir is the directory of hb_service, if that is not where the packages install it.
@@ -49,6 +56,7 @@ type audit struct {
 	mirrors     []mirror
 	filesystems []*filesystem
 	found       config.Findings
+	foresees    bool // The data is about to be copied onto the file systems.
 }
 
 // Check audits the host for a configuration that has been loaded.
@@ -68,11 +76,13 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	a.checkCron()
 	for _, f := range a.filesystems {
 		a.checkHiddenData(f)
+		a.checkDamage(f)
 	}
 	for _, s := range a.services() {
 		a.checkNotAtBoot(s)
 		a.checkNotRunning(s)
 		a.checkData(s)
+		a.checkCertificates(s, time.Now())
 		a.checkRedis(s)
 		a.checkMySQL(s)
 		a.checkSafeguards(s)
@@ -86,9 +96,12 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	return a.found
 }
 
-// CheckData reports only the chosen services whose data would not fail over with them.
+// CheckData reports only the chosen services whose data would not fail over with them. It goes by their settings, because
+// the daemon calls it, and compares two results.
 func (h *Host) CheckData(c *config.Config, chosen func(config.Resource) bool) config.Findings {
-	a := h.newAudit(c)
+	unobserved := *h
+	unobserved.Observe = nil
+	a := unobserved.newAudit(c)
 	for _, s := range a.services() {
 		if chosen(s.Resource) {
 			a.checkData(s)

@@ -256,10 +256,10 @@ func TestBeneathSeesUnderAMount(t *testing.T) {
 // fakeNode runs the real scripts, with its own accounts and mount table.
 func fakeNode(t *testing.T, name, mounted, passwd string) Node {
 	dir := t.TempDir()
-	tree{"/mounts": "/dev/drbd0 " + mounted + " ext4\n", "/passwd": passwd, "/group": ""}.write(t, dir)
+	tree{"/mounts": "30 1 147:0 / " + mounted + " rw - ext4 /dev/drbd0 rw\n", "/passwd": passwd, "/group": ""}.write(t, dir)
 	getent := `getent() { db=$1; shift 2; for k; do awk -F: -v k="$k" '$1 == k || $3 == k' ` + dir + "/$db; done; }\n"
 	return Node{name, func(script string) (string, error) {
-		out, err := exec.Command("sh", "-c", getent+strings.ReplaceAll(script, "/proc/mounts", dir+"/mounts")).Output()
+		out, err := exec.Command("sh", "-c", getent+strings.ReplaceAll(script, "/proc/self/mountinfo", dir+"/mounts")).Output()
 		return string(out), err
 	}}
 }

@@ -60,9 +60,8 @@ func (a *audit) isLink(name string) bool {
 	return err == nil
 }
 
-// pemFiles returns those that the configuration names in a line about TLS.
-func (a *audit) pemFiles(configuration []string) (found []string) {
-	var files []string
+// configFiles returns the files that the paths of a configuration stand for.
+func (a *audit) configFiles(configuration []string) (files []string) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(configuration))) {
 		for _, below := range []string{"", "/*.c*", "/conf.d/*.c*"} {
 			if path.IsAbs(name) {
@@ -71,7 +70,12 @@ func (a *audit) pemFiles(configuration []string) (found []string) {
 			}
 		}
 	}
-	for _, file := range files {
+	return files
+}
+
+// pemFiles returns those that the configuration names in a line about TLS.
+func (a *audit) pemFiles(configuration []string) (found []string) {
+	for _, file := range a.configFiles(configuration) {
 		text, _ := a.read(file)
 		for line := range strings.Lines(text) {
 			if aboutTLS.MatchString(line) {

@@ -10,7 +10,9 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/internal/needs"
 	"example.org/classicha.git/heartbeatd/internal/services"
+	"example.org/classicha.git/heartbeatd/internal/writes"
 )
 
 // location is a directory in which a service keeps data.
@@ -19,6 +21,7 @@ type location struct {
 	source   string // the setting that names it
 	optional bool   // the service may keep nothing of value there
 	served   bool   // the service may only read it, so a copy on each node can be enough
+	file     bool   // dir is a single file
 	guide    string // the end of the remedy, if no setting names the directory
 }
 
@@ -68,9 +71,11 @@ func (a *audit) locations(s service) ([]location, error) {
 		return a.webRoots(s)
 	}
 	var list []location
-	for _, word := range s.unit.list("StateDirectory") {
-		dir, _, _ := strings.Cut(word, ":")
-		list = append(list, location{dir: "/var/lib/" + dir, source: "StateDirectory of " + s.unit["Id"], optional: true})
+	for _, dir := range writes.StateDirs(s.unit["StateDirectory"]) {
+		if s.unit["DynamicUser"] == "yes" { // systemd links to it, but only at the first start.
+			dir = "/var/lib/private" + strings.TrimPrefix(dir, "/var/lib")
+		}
+		list = append(list, location{dir: dir, source: "StateDirectory of " + s.unit["Id"], optional: true})
 	}
 	if len(list) == 0 {
 		return nil, errUnknownService
@@ -87,6 +92,9 @@ func (a *audit) checkData(s service) {
 		}
 	}
 	list, err := a.locations(s)
+	if len(mounts) > 0 {
+		list = a.withObserved(s, list)
+	}
 	for _, l := range list {
 		if !path.IsAbs(l.dir) {
 			err = fmt.Errorf("%s is the relative path %q", l.source, l.dir)
@@ -100,12 +108,14 @@ func (a *audit) checkData(s service) {
 		switch {
 		case p.on != nil && p.on.moves():
 			a.checkOrder(s, what, p)
-		case p.on == nil && a.isShared(p.path):
+		case p.on == nil && a.isShared(p.path), needs.Within(l.dir, a.excluded()...), needs.Within(p.path, a.excluded()...):
 		case l.served:
 			if len(mounts) > 0 && !isSystemDir(p.path) && !a.isListed(l.dir) {
 				a.add(a.gapLevel(s), s.Pos, "move the files below "+strings.Join(mounts, " or ")+`, or add "same `+l.dir+`" to haext.cf`,
 					"%s, which is neither on the mirror nor compared: after a failover from %s the service may serve other files", what, a.Name)
 			}
+		case len(mounts) > 0 && a.foresees:
+			a.add(config.Fail, s.Pos, setupRemedy(l, p, mounts), "%s, which the mirror would not hold: after a failover from %s the service would run without this data", what, a.Name)
 		case len(mounts) > 0:
 			level := config.Fail
 			if l.optional {
@@ -128,6 +138,15 @@ func (a *audit) checkData(s service) {
 		remedy = "make sure that the data is below " + strings.Join(mounts, " or ") + ", and that the service is listed after that file system"
 	}
 	a.add(config.Info, s.Pos, remedy, "cannot tell on %s whether all data of %s is on the mirror: %v", a.Name, s.name(), err)
+}
+
+// setupRemedy is for hb init and hb add.
+func setupRemedy(l location, p place, mounts []string) string {
+	remedy := "name " + p.path + " after the disk, as in DISK:DIR,DIR"
+	if l.guide != "" || isSystemDir(p.path) || l.file {
+		remedy = "stop the service, move the data below " + strings.Join(mounts, " or ") + cmp.Or(l.guide, ", and set the new path on all nodes")
+	}
+	return remedy + "; if this data need not fail over, add --unmirrored=" + p.path
 }
 
 // name leaves out the arguments of a script, which can be long.

@@ -19,7 +19,7 @@ func (h *Host) ForeseeData(c *config.Config) config.Findings {
 	if c.Resources == nil {
 		return nil
 	}
-	a := &audit{Host: h, conf: c, groups: c.Resources.Groups}
+	a := &audit{Host: h, conf: c, groups: c.Resources.Groups, foresees: true}
 	a.findFilesystems()
 	for _, f := range a.filesystems {
 		if f.mounted = true; catalog.IsDRBDDevice(f.device) {

@@ -30,6 +30,11 @@ func (h *Host) Layout(word string) services.Layout {
 		return services.Layout{}
 	case s.stock == nil || s.custom: // The status of a script or an agent is its own check.
 		gaps := services.Gaps{Data: s.Spec().DataParam == "", Config: len(l.Config) == 0, Check: !s.custom}
+		if !s.custom {
+			l.Data, gaps.Data = a.dataDirs(s)
+			gaps.MoreData = len(l.Data) > 0 && s.unit["StateDirectory"] == ""
+			gaps.Data = gaps.Data && !gaps.MoreData || len(l.Data) == 0
+		}
 		l.Monitor, l.With, l.Gaps, l.Unknown = "", a.triggers(s), gaps, gaps.Explain(word)
 		return l
 	}
@@ -57,8 +62,13 @@ func (h *Host) Layout(word string) services.Layout {
 // dataDirs returns the directories that a setup may move to the mirror without being told to.
 func (a *audit) dataDirs(s service) (dirs []string, incomplete bool) {
 	list, err := a.locations(s)
-	if len(list) == 0 && !s.is("nginx") && !s.is("apache") {
-		list = []location{{dir: s.stock.Data[0]}}
+	list = a.withObserved(s, list)
+	var stockDirs []string
+	if s.stock != nil {
+		stockDirs = slices.Concat(s.stock.Data, s.stock.MoreData)
+	}
+	if len(list) == 0 && len(stockDirs) > 0 && !s.is("nginx") && !s.is("apache") {
+		list = []location{{dir: stockDirs[0]}}
 	}
 	for _, l := range list {
 		if !path.IsAbs(l.dir) {
@@ -66,12 +76,12 @@ func (a *audit) dataDirs(s service) (dirs []string, incomplete bool) {
 			continue
 		}
 		dir := a.resolve(l.dir).path
-		for _, stock := range slices.Concat(s.stock.Data, s.stock.MoreData) { // The whole stock directory also covers what is added to it later.
+		for _, stock := range stockDirs { // The whole stock directory also covers what is added to it later.
 			if stock = a.resolve(stock).path; within(dir, stock) && stock != "/home" {
 				dir = stock
 			}
 		}
-		if isFile := l.served && a.exists(dir) && !a.isDir(dir); !isFile && !isSystemDir(dir) && !a.holdsSSHKeys(dir) && !(catalog.FS{Type: a.mountOf(dir).Type}).IsShared() {
+		if isFile := l.file || l.served && a.exists(dir) && !a.isDir(dir); !isFile && !isSystemDir(dir) && !a.holdsSSHKeys(dir) && !(catalog.FS{Type: a.mountOf(dir).Type}).IsShared() {
 			dirs = append(dirs, dir)
 		}
 	}

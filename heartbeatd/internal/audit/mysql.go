@@ -60,9 +60,23 @@ var (
 		relay_log relay_log_index relay_log_info_file master_info_file`)
 )
 
-func mysqlDatadir(s service, conf *settings) location {
+var builtInDatadir = regexp.MustCompile(`(?m)^datadir +(/.*)$`)
+
+// mysqlDatadir asks the server for its default, which differs between the packages. With --help, some versions create
+// files in the data directory if they can.
+func (a *audit) mysqlDatadir(s service, conf *settings) location {
 	if data := conf.location("datadir"); data.dir != "" {
 		return data
+	}
+	programs := []string{"mariadbd", "mysqld"}
+	if command := s.unit.command(); len(command) > 0 && slices.Contains(programs, path.Base(command[0])) {
+		programs = command[:1]
+	}
+	for i := 0; i < len(programs) && a.AskAsNobody != nil; i++ {
+		printed, _ := a.AskAsNobody(programs[i], "--no-defaults", "--verbose", "--help")
+		if m := builtInDatadir.FindStringSubmatch(printed); m != nil {
+			return location{dir: path.Clean(m[1]), source: "the default datadir of " + path.Base(programs[i])}
+		}
 	}
 	return location{dir: s.stock.Data[0], source: "the default datadir"}
 }
@@ -73,7 +87,7 @@ func (a *audit) mysql(s service) ([]location, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := mysqlDatadir(s, &conf)
+	data := a.mysqlDatadir(s, &conf)
 	list := []location{data}
 	add := func(dir, source string) {
 		if !path.IsAbs(dir) {
@@ -92,14 +106,14 @@ func (a *audit) mysql(s service) ([]location, error) {
 			add(value, l.source)
 		}
 	}
-	if !a.resolve(data.dir).visible() {
+	if p := a.resolve(data.dir); !p.visible() || p.on != nil && a.damage(p.on) != "" { // A walk could turn it read-only.
 		return list, nil
 	}
 	// A database can be a link, and a table with DATA DIRECTORY leaves a link or an .isl file with its path.
 	root := a.Root + a.resolve(data.dir).path
 	err = fs.WalkDir(os.DirFS(root), ".", func(name string, e fs.DirEntry, err error) error {
 		switch name = path.Join(data.dir, name); {
-		case errors.Is(err, fs.ErrPermission):
+		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			return err
 		case err != nil:
 		case e.Type() == fs.ModeSymlink && !slices.Contains([]string{".sock", ".pem", ".cnf", ".log", ".err"}, path.Ext(name)):
@@ -123,7 +137,7 @@ func (a *audit) checkMySQL(s service) {
 		return
 	}
 	conf, err := a.mysqlSettings(s)
-	data := a.resolve(mysqlDatadir(s, &conf).dir)
+	data := a.resolve(a.mysqlDatadir(s, &conf).dir)
 	if err != nil || data.on == nil || !data.on.moves() {
 		return
 	}

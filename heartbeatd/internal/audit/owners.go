@@ -9,6 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Node is a node on which CompareOwners can run shell scripts. It needs no program of ours.
@@ -18,13 +19,18 @@ type Node struct {
 }
 
 // walkScript prints the owners of the files in a mounted file system. The top levels get a walk of their own, because
-// the limit could otherwise be used up inside one large directory.
+// the limit could otherwise be used up inside one large directory. It stays out of an ext4 with recorded errors, which would
+// turn read-only when it meets them again.
 const walkScript = `walk() {
-	awk -v d="$1" '$2 == d { found = 1 } END { exit !found }' /proc/mounts || return 0
+	number=$(awk -v d="$1" '$5 == d { n = $3 } END { print n }' /proc/self/mountinfo)
+	[ -n "$number" ] || return 0
 	echo "mounted $1"
+	device=$(readlink "/sys/dev/block/$number")
+	case $(cat "/sys/fs/ext4/${device##*/}/errors_count" 2>/dev/null) in [1-9]*) echo "damaged $1"; return 0 ;; esac
 	for depth in 2 99; do
-		timeout 15 find "$1" -xdev -maxdepth $depth -printf '%U %G\n' 2>/dev/null | head -n 100000
-	done | awk 'NF == 2 { if (!u[$1]++) print "passwd", $1; if (!g[$2]++) print "group", $2 }' | head -n 1000
+		LC_ALL=C timeout 15 find "$1" -xdev -maxdepth $depth -printf '%U %G\n' 2>&1 | head -n 100000
+	done | awk '/^[0-9]+ [0-9]+$/ { if (!u[$1]++) print "passwd", $1; if (!g[$2]++) print "group", $2 }
+		/(Structure needs cleaning|Bad message|Input.output error)$/ { if (!errors++) print "error", substr($0, 7, 300) }' | head -n 1000
 }
 `
 
@@ -88,6 +94,12 @@ func (a *audit) compareGroupOwners(group int, nodes [2]Node) error {
 			a.add(config.Info, ownersPos, "run hb check --peer again while the group runs",
 				"%s is mounted on neither %s nor %s, so the owners of its files were not compared", dir, nodes[0].Name, nodes[1].Name)
 		}
+	}
+	for _, dir := range found["damaged"] {
+		a.add(config.Warn, ownersPos, repairAdvice, "the owners of the files in %s were not compared, because ext4 has recorded errors in it", dir)
+	}
+	for _, text := range found["error"] {
+		a.add(config.Warn, ownersPos, repairAdvice, "the file system may be damaged, because a file cannot be read: %s", wording.OneLine(text))
 	}
 	var groups [2]accounts
 	for _, database := range []string{"group", "passwd"} { // useradd would create the group with another ID.

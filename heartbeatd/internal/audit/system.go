@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/rt"
 	"example.org/classicha.git/heartbeatd/internal/agents/vm"
+	"example.org/classicha.git/heartbeatd/internal/writes"
 	"example.org/classicha.git/internal/mounts"
 	"example.org/classicha.git/internal/proc"
 )
@@ -21,10 +22,12 @@ import (
 // System returns the running system as a Host, for the configuration in confDir.
 func System(name, confDir string, mirrors func() config.Mirrors) *Host {
 	h := &Host{Name: name, ConfDir: confDir, InUse: confDir == config.HADir, Mirrors: mirrors, Attached: attached, Beneath: beneath, Ask: ask, Libvirt: new(vm.Local(name))}
+	h.AskAsNobody, h.Observe = askAsNobody, func(q writes.Query) []writes.Usage { return writes.Observe(context.Background(), q) }
 	if self, err := os.Executable(); err == nil && strings.HasSuffix(path.Dir(self), "/libexec/heartbeat") {
 		h.HelperDir = path.Dir(self)
 	}
 	table, _ := mounts.Read(mounts.Self)
+	h.Damage = damageIn(table)
 	for _, m := range table {
 		h.Mounts = append(h.Mounts, Mount{Source: m.Source, Dir: m.Mountpoint, Type: m.FSType})
 	}
@@ -42,14 +45,30 @@ func output(name string, args ...string) (string, error) {
 	return res.Stdout, res.Failure()
 }
 
-// ask also finds a program for a user whose PATH lacks the directories of daemons.
-func ask(program string, args ...string) (string, error) {
+// lookPath also finds a program for a user whose PATH lacks the directories of daemons.
+func lookPath(program string) (file string, err error) {
 	for _, dir := range []string{"", "/usr/sbin/", "/usr/libexec/"} {
-		if file, err := exec.LookPath(dir + program); err == nil {
-			return output(file, args...)
+		if file, err = exec.LookPath(dir + program); err == nil {
+			break
 		}
 	}
-	return "", exec.ErrNotFound
+	return file, err
+}
+
+func ask(program string, args ...string) (string, error) {
+	file, err := lookPath(program)
+	if err != nil {
+		return "", exec.ErrNotFound
+	}
+	return output(file, args...)
+}
+
+func askAsNobody(program string, args ...string) (string, error) {
+	file, err := lookPath(program)
+	if err != nil || os.Geteuid() != 0 {
+		return ask(program, args...)
+	}
+	return output("setpriv", append([]string{"--reuid=65534", "--regid=65534", "--clear-groups", file}, args...)...)
 }
 
 func cachedShow() func(string) Unit {

@@ -27,6 +27,8 @@ A socket, timer or path unit that starts a service joins the group. The other gr
     hb add mariadb --disk=/dev/sdc --vip=192.0.2.20/24
 
 With --disk, it creates a mirror with the next free resource name, device and TCP port (7789 for the second mirror).
+The directories default to those that the service's settings or StateDirectory= name, or in which it has files open for writing.
+It refuses directories that omit such data, unless --unmirrored names it.
 It then stops the services, copies their data onto the mirror, verifies the copy, and starts the group.
 The original data stays below the mount point; see THE ORIGINAL DATA in hb_init(8).
 If no service listens on the virtual IP, the verb finishes its work and says what is left to do.
@@ -56,7 +58,7 @@ Repeat the command, or go back to the original data with "hb remove SERVICE".`,
 	Options: getopt.Table{
 		{Name: "disk", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"},
 		{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE"},
-		nameOption, fstypeOption, syncOption,
+		nameOption, fstypeOption, syncOption, localOption,
 		{Name: "from", Value: "NODE", Help: "the node that has the data"},
 		{Name: "replication", Value: "NODE=IP", Help: "a node's address for the mirror\n(default: that of the first mirror)"},
 		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
@@ -76,6 +78,7 @@ type addition struct {
 	VIP      string
 	Name     string `json:",omitempty"`
 	Secret   string
+	Local    []string `json:",omitempty"` // These are the values of --unmirrored.
 
 	Autostart bool `json:",omitempty"` // libvirt started the guest at boot.
 
@@ -182,7 +185,7 @@ func (c *call) addHere(ctx context.Context, old *addition) error {
 		return err
 	}
 	request := groupRequest{Nodes: c.Reached(), Services: c.Args, Disk: c.value("disk"), VIP: c.value("vip"), Replication: c.options["replication"],
-		Layout: c.Here.Layout, Name: c.value("name"), FSType: c.value("fstype"), Sync: c.has("sync")}
+		Layout: c.Here.Layout, Name: c.value("name"), FSType: c.value("fstype"), Sync: c.has("sync"), Local: c.options["unmirrored"]}
 	g, err := request.existing(conf, mirrors)
 	if err != nil {
 		return err
@@ -241,7 +244,7 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 			return nil, err
 		}
 	}
-	record := &addition{Job: job, Progress: old.Progress, VIP: answers.Address, Name: answers.Name, Secret: answers.Secret, Autostart: old.Autostart}
+	record := &addition{Job: job, Progress: old.Progress, VIP: answers.Address, Name: answers.Name, Secret: answers.Secret, Local: answers.Local, Autostart: old.Autostart}
 	a := &adding{call: c, record: record, nodes: c.setupCluster(job), state: &storage.State{Job: job, Progress: old.Progress},
 		texts: append(answers.Addition(conf), guestMonitor(record.service(), conf)...)}
 	if guestName(record.service()) != "" || slices.ContainsFunc(job.Services, func(s storage.Service) bool { return c.Here.Layout(s.Word).NeedsRelease2() }) {

@@ -27,6 +27,7 @@ type groupRequest struct {
 	Name, FSType string
 	Sync         bool
 	Replication  []string
+	Local        []string
 	Layout       func(word string) services.Layout
 }
 
@@ -99,6 +100,9 @@ func (r groupRequest) continuing(old *addition) groupRequest {
 	}
 	r.Services, r.VIP = append(words, r.Services...), cmp.Or(r.VIP, old.VIP)
 	r.Name, r.FSType, r.Sync = cmp.Or(r.Name, old.Name), cmp.Or(r.FSType, old.Job.FSType), r.Sync || old.Job.Sync
+	if len(r.Local) == 0 {
+		r.Local = old.Local
+	}
 	if old.Job.Disk == "" {
 		return r
 	}
@@ -116,6 +120,9 @@ func (r groupRequest) continuing(old *addition) groupRequest {
 func (r groupRequest) fill(a *setup.Answers) (err error) {
 	for _, word := range r.Services {
 		err = cmp.Or(err, a.AddService(word))
+	}
+	for _, dirs := range r.Local {
+		err = cmp.Or(err, a.AddLocal(dirs))
 	}
 	if r.VIP != "" {
 		err = cmp.Or(err, a.SetAddress(r.VIP))

@@ -26,6 +26,7 @@ var (
 	nameOption   = getopt.Row{Name: "name", Value: "GROUP", Help: "the group's name (default: after its service)"}
 	fstypeOption = getopt.Row{Name: "fstype", Value: "ext4|xfs", Help: "the mirror's file system (default: ext4)"}
 	syncOption   = getopt.Row{Name: "sync", Help: "mount it with sync, so that uploads are safe"}
+	localOption  = getopt.Row{Name: "unmirrored", Value: "DIR", Help: "accept that the data in DIR does not fail over"}
 )
 
 // answerOptions describe the cluster. They are taken in this order, because each may refer to those before it.
@@ -36,6 +37,7 @@ var answerOptions = []struct {
 	{getopt.Row{Name: "node", Value: "NAME=ADDRESS", Help: "a node; the first has the data; USER@NAME logs in with sudo"}, (*setup.Answers).AddNode},
 	{getopt.Row{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE, or none"}, (*setup.Answers).SetAddress},
 	{getopt.Row{Name: "service", Value: "NAME", Help: "a systemd unit or resource script; repeat in start order"}, (*setup.Answers).AddService},
+	{localOption, (*setup.Answers).AddLocal},
 	{getopt.Row{Name: "drbd", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"}, (*setup.Answers).SetDisk},
 	{nameOption, (*setup.Answers).SetName},
 	{fstypeOption, (*setup.Answers).SetFSType},
