@@ -27,6 +27,7 @@ type ProofView struct {
 	Text  string    `json:"text"`             // It never contains the output of a program.
 
 	Mounts []string  `json:"mounts,omitempty"` // The proof storage tests these file systems.
+	Data   string    `json:"data,omitempty"`   // Its services have been seen to write data only to the mirror (mirrored), or elsewhere too (local).
 	Ports  []uint16  `json:"ports,omitempty"`  // The proof reachable tests these TCP ports.
 	Tested time.Time `json:"tested,omitzero"`  // The proof failover rests on the standby drill that ended at this time.
 }

@@ -102,7 +102,7 @@ var ExtDirectives = []Directive{
 	{Name: "witness", Once: true, Whole: true, Syntax: "HOST[:PORT]|BUCKET...", Doc: "the tie-breaker between two nodes: a third host that runs heartbeatd --witness, or a bucket of an object store"},
 	{Name: "monitor", Whole: true, Syntax: "RESOURCE|all [OPTION=VALUE...] [CHECK]", Doc: "check a resource regularly, restart it when it fails, and fail its group over if that does not help"},
 	{Name: "proofs", Once: true, Syntax: "no|yes", Default: "no", Doc: "OK needs recent proof that clients reach each group, that it can store data, and that a failover would work"},
-	{Name: "proofs_exclude", Whole: true, Syntax: "PORT|ADDRESS[:PORT]|PATH|bond:NAME|failover...", Doc: "leave these out of the proofs"},
+	{Name: "proofs_exclude", Whole: true, Syntax: "PORT|ADDRESS[:PORT]|PATH|WORD...", Doc: "leave these out of the proofs"},
 	{Name: "runs_everywhere", Whole: true, Syntax: "RESOURCE...", Doc: "these resources may also run on a node that does not own their group"},
 	{Name: "alert", Whole: true, Syntax: "ADDRESS|/PROGRAM [ARGUMENT...]", Doc: "notify operators of changes in the cluster, by mail or through a program"},
 	// The nodes announce this setting in a field of its own.

@@ -11,7 +11,7 @@ import (
 // This file is the directive proofs_exclude of haext.cf.
 
 func parseProofsExclude(e *Ext, _, rest token, at func(token) Pos) (args []string, fs Findings) {
-	const remedy = `write a port, a virtual IP, ADDRESS:PORT, [IPV6-ADDRESS]:PORT, an absolute path, bond:INTERFACE, or "failover"`
+	const remedy = `write a port, a virtual IP, ADDRESS:PORT, [IPV6-ADDRESS]:PORT, an absolute path, bond:INTERFACE, tls:PORT, fsck:DIRECTORY, "route" or "failover"`
 	for _, w := range words(rest.text, " \t", rest.col) {
 		word, ok := canonicalExclusion(w.text)
 		if !ok {
@@ -56,5 +56,12 @@ func canonicalExclusion(word string) (string, bool) {
 	if name, ok := strings.CutPrefix(word, "bond:"); ok {
 		return word, name != ""
 	}
-	return path.Clean(word), path.IsAbs(word) || word == "failover"
+	if number, ok := strings.CutPrefix(word, "tls:"); ok {
+		port, err := strconv.ParseUint(number, 10, 16)
+		return "tls:" + strconv.FormatUint(port, 10), err == nil && port > 0
+	}
+	if dir, ok := strings.CutPrefix(word, "fsck:"); ok {
+		return "fsck:" + path.Clean(dir), path.IsAbs(dir)
+	}
+	return path.Clean(word), path.IsAbs(word) || word == "failover" || word == "route"
 }

@@ -79,6 +79,9 @@ func (s standbyDrill) perform(group int, previous drillstate.Result) (r drillsta
 	job := standbydrill.Plan(s.conf, group)
 	job.Lock, job.HaDir, job.Env = drillstate.LockIn(s.places.Run), s.places.Conf, scriptenv.Of(s.conf, s.places.Conf, s.socket)
 	job.Quick = s.has("quick") && previous.Fault != drillstate.FileSystem
+	for _, p := range s.view.Groups[group].Proofs {
+		job.OwnerData = cmp.Or(job.OwnerData, p.Data)
+	}
 	run := func() drillstate.Result {
 		return standbydrill.Run(s.ctx, job, func(ctx context.Context) string { return s.standbyObstacle(ctx, group) }, s.show)
 	}

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 )
 
 // switchover is a request of hb_standby or hb_takeover.
@@ -88,8 +89,11 @@ func (s switchover) refusal(v cluster.View, what string) string {
 	return why
 }
 
-// unfitTarget refuses to move a working group if every node that could get it is known to be unfit.
+// unfitTarget refuses to move a working group if every node that could get it is known to be unfit, or would lack its data.
 func (s switchover) unfitTarget(v *cluster.View, g cluster.GroupView) (why string) {
+	if why := proof.Unmirrored(v, g); why != "" {
+		return fmt.Sprintf("group %s stays on %s: %s; use --force to switch over without that data", g.Label(), g.Owner, why)
+	}
 	for _, n := range v.Nodes {
 		if n.Status != "active" || (n.Name == v.Node) != s.toThisNode {
 			continue

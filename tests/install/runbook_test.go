@@ -16,6 +16,12 @@ func causeFault(f *fresh, b manual.Block) manual.Block {
 	case "a dump has filled the mirror":
 		f.expect("serv-a", "cat /dev/zero >/var/lib/postgresql/old-dump.sql", 1, "No space left")
 		b.After = ""
+	case "an inode has been damaged":
+		f.expect("serv-b", `set -e; mkdir /var/lib/postgresql/old; echo text >/var/lib/postgresql/old/report
+			hb stop postgresql -y; drbdadm primary r0; debugfs -w -R "clri old/report" /dev/drbd0; drbdadm secondary r0
+			hb start postgresql -y; hb move postgresql serv-b -y`, 0, "")
+		f.expect("serv-b", "du -s /var/lib/postgresql", 1, "needs cleaning")
+		b.After = ""
 	case "serv-b was promoted by force":
 		f.expect("serv-b", "set -e; "+forceSplitBrain, 0, "")
 		b.After = ""

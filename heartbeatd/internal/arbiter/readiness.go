@@ -16,6 +16,7 @@ type Readiness struct {
 
 	Barred       bool // This node is the owner, and would not move the group if its service failed.
 	LosesData    bool // A takeover by this standby could lose acknowledged writes.
+	DataStays    bool // A service of the owner keeps data outside the mirror.
 	PortUnusable bool // A port of the group is blocked or in use on the standby.
 	LacksVote    bool // The survivors would have no quorum.
 
@@ -37,13 +38,14 @@ const (
 	NoFence
 	Barred
 	PortUnusable
+	DataStays
 )
 
 // Decide returns the gap. If there is none, it also returns the time of the oldest evidence.
 func (r Readiness) Decide() (Gap, time.Time) {
 	for gap, holds := range [...]bool{
 		NoStandby: r.Allowed == 0, StandbyAway: r.Available == 0, StandbyUnfit: r.Fit == 0, StaleCopy: r.LosesData, NoVote: r.LacksVote,
-		NoFence: r.NeedsFence && r.Now.Sub(r.FenceAnswer) > FenceAnswerLasts, Barred: r.Barred, PortUnusable: r.PortUnusable,
+		NoFence: r.NeedsFence && r.Now.Sub(r.FenceAnswer) > FenceAnswerLasts, Barred: r.Barred, PortUnusable: r.PortUnusable, DataStays: r.DataStays,
 	} {
 		if holds {
 			return Gap(gap), time.Time{} //nolint:gosec // The index is a Gap.
@@ -63,6 +65,7 @@ var gapTexts = map[Gap]string{
 	NoFence:      "a crash of %s, because no fence device for that node answers",
 	Barred:       "a service failure on %s, because no standby would accept the group",
 	PortUnusable: "a failure of %s, because its port is blocked or in use on the standby",
+	DataStays:    "a failure of %s, because its data is not on the mirror",
 }
 
 // Fault names the fault that a group on the node owner would not survive, and the reason.

@@ -104,7 +104,7 @@ func (a agent) run(ctx context.Context) bool {
 			}
 		}
 	}
-	return true
+	return a.checkData(ctx, started)
 }
 
 func perform(subject string, f func() event) bool {
@@ -197,7 +197,7 @@ func (a agent) check(ctx context.Context, r resource.Resource, m config.Monitor,
 		if failures < max(m.Rule.Fall, 1) && pace.Sleep(ctx, pause) {
 			continue
 		}
-		if result.Answer == monitor.Mute || result.Answer == monitor.Stalled {
+		if slices.Contains([]monitor.Answer{monitor.Mute, monitor.Stalled, monitor.NotReady}, result.Answer) {
 			return event{Kind: skipped, Text: "its health is unknown: " + result.Reason}
 		}
 		e := a.failure(ctx, r, time.Unix(0, 0), "", slow)

@@ -19,12 +19,14 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
 	"example.org/classicha.git/heartbeatd/internal/sandbox"
+	"example.org/classicha.git/heartbeatd/internal/writes"
 	"example.org/classicha.git/internal/pace"
 )
 
@@ -145,6 +147,8 @@ func (s *session) release(ctx context.Context, warden int, input io.Writer) (err
 	if s.job.Sandbox.Network, err = sandbox.HostNetwork(); err != nil {
 		return err
 	}
+	// The sandbox lacks shared storage and the mirrors of other groups, so a service would seem to write there locally.
+	s.job.Exclude = slices.Concat(s.job.Exclude, s.job.Sandbox.Hidden, writes.NonLocal())
 	if sandbox.HostHasSystemd() {
 		if s.job.Sandbox.Cgroup, err = sandbox.Delegate(ctx, warden, "hb-drill"); err != nil {
 			return err

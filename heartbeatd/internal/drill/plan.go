@@ -12,16 +12,19 @@ import (
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
-// Job is all that the processes of a drill need to know. The caller of Plan sets the first four fields.
+// Job is all that the processes of a drill need to know. The caller of Plan sets the first five fields.
 type Job struct {
 	Lock  drillstate.Lock
 	HaDir string
 	Env   []string // of the resource scripts
 	Quick bool     // The file systems are not checked.
+	// OwnerData is cluster.ProofView.Data of the active node. Without it, the drill does not look where the services write.
+	OwnerData string
 
 	Node                  string
 	Line                  string // This is the drill line of the group, to which skip= can be added.
 	Timeout, StartTimeout time.Duration
+	Exclude               []string // Files in these directories are not judged.
 	Steps                 []step
 	Sandbox               sandbox.Spec
 }
@@ -38,7 +41,7 @@ type step struct {
 // Plan decides what a drill of the group with this index does.
 func Plan(c *config.Config, group int) Job {
 	settings := c.DrillOf(group)
-	job := Job{Node: c.HA.Node, Timeout: settings.Timeout, StartTimeout: c.Ext.StartTimeout}
+	job := Job{Node: c.HA.Node, Timeout: settings.Timeout, StartTimeout: c.Ext.StartTimeout, Exclude: c.Ext.ProofsExclude}
 	job.Line = settings.For(c.Resources.Groups[group].Label())
 	job.Sandbox.Stubs = []string{"heartbeat", "drbd", "drbdd"}
 	for i, r := range resource.FromConfig(c.Resources.Groups[group]).Resources {

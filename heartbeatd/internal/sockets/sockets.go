@@ -62,7 +62,7 @@ func Endpoints(pid int) ([]Endpoint, error) {
 	}
 	own, err := net.InterfaceAddrs()
 	for _, at := range TCP(inodes) {
-		for _, addr := range localAddrs(at.Addr(), own) {
+		for _, addr := range LocalAddrs(at.Addr(), own) {
 			if e := (Endpoint{"tcp", netip.AddrPortFrom(addr, at.Port()).String()}); !slices.Contains(list, e) {
 				list = append(list, e)
 			}
@@ -71,8 +71,8 @@ func Endpoints(pid int) ([]Endpoint, error) {
 	return list, err
 }
 
-// localAddrs returns the addresses at which this host reaches a socket of its own.
-func localAddrs(bound netip.Addr, own []net.Addr) []netip.Addr {
+// LocalAddrs returns the addresses at which this host reaches a socket of its own.
+func LocalAddrs(bound netip.Addr, own []net.Addr) []netip.Addr {
 	loopback := netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	switch {
 	case bound == netip.IPv6Unspecified():

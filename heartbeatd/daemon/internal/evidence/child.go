@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/internal/drill/stamp"
+	"example.org/classicha.git/heartbeatd/internal/fsdamage"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/internal/mounts"
 )
@@ -27,28 +28,46 @@ const (
 
 // The child branches off here, so that it never runs the main function of the program.
 func init() {
-	if len(os.Args) != 3 || os.Args[0] != processName {
+	if len(os.Args) == 2 && os.Args[0] == observerName {
+		runObserver(os.Args[1])
+	}
+	if len(os.Args) != 4 || os.Args[0] != processName {
 		return
 	}
 	runtime.LockOSThread() // The parent reads where the first thread waits.
 	_ = os.WriteFile("/proc/self/comm", []byte(processName), 0)
-	_ = json.NewEncoder(os.Stdout).Encode(examine(os.Args[2], os.Args[1] == modeWrite))
+	_ = json.NewEncoder(os.Stdout).Encode(examine(os.Args[2], os.Args[1] == modeWrite, os.Args[3]))
 	syscall.Exit(0)
 }
 
-func examine(dir string, write bool) proof.Space {
-	dir, err := filepath.EvalSymlinks(dir)
-	var fs unix.Statfs_t
-	if err == nil {
-		err = unix.Statfs(dir, &fs)
+// examine takes the directory for the notes about an XFS that has shut down.
+func examine(dir string, write bool, notes string) proof.Space {
+	real, err := filepath.EvalSymlinks(dir)
+	if failed, ok := errors.AsType[*os.PathError](err); ok && errors.Is(err, unix.EIO) { // Such an XFS fails every stat.
+		real, err = failed.Path, nil
 	}
 	if err != nil {
 		return proof.Space{Error: err.Error()}
 	}
 	table, _ := mounts.Read(mounts.Self)
-	m := mounts.Holding(table, dir)
-	if m == nil || m.Mountpoint != dir {
+	m := mounts.Holding(table, real)
+	if m == nil || m.Mountpoint != real {
 		return proof.Space{Error: "it is not mounted"}
+	}
+	if fsdamage.ShutDown(m) {
+		_ = fsdamage.Note(notes, dir) // The status reports a state directory that cannot be written.
+		return proof.Space{Outcome: proof.WriteFailed, Error: "it has shut down", Stopped: true}
+	}
+	s := measure(m, write)
+	s.Errors, s.Stopped = fsdamage.Errors(m), fsdamage.ReadOnly(m)
+	return s
+}
+
+func measure(m *mounts.Mount, write bool) proof.Space {
+	dir := m.Mountpoint
+	var fs unix.Statfs_t
+	if err := unix.Statfs(dir, &fs); err != nil {
+		return proof.Space{Error: err.Error()}
 	}
 	if fs.Flags&unix.ST_RDONLY != 0 { // An image is always full.
 		return proof.Space{Error: "it is read-only"}

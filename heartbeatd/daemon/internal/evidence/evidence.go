@@ -4,9 +4,11 @@ package evidence
 import (
 	"context"
 	"os/exec"
+	"sync/atomic"
 
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/heartbeatd/internal/tickle"
+	"example.org/classicha.git/heartbeatd/internal/writes"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
@@ -15,21 +17,34 @@ import (
 type Units interface {
 	Question(ctx context.Context, r resource.Resource) (resource.Question, error)
 	InspectUnit(ctx context.Context, unit string) (resource.Word, string, []systemd.Unit, error)
+	Writers(ctx context.Context, g resource.Group) ([]writes.Service, error)
+}
+
+// Settings are what the probes need besides the plan.
+type Settings struct {
+	ConfDir       string
+	ShutdownNotes string           // This is the directory of fsdamage.Note.
+	URLs          map[int][]string // The monitors of each group fetch these.
 }
 
 // Host is this node. Its methods may be called from any goroutine.
 type Host struct {
+	Settings // They must be set before the first probe.
+
 	plan   proof.Plan
 	groups []resource.Group
 	units  Units
 	start  func(*exec.Cmd) error
 	mounts map[string]*mount
 	owners []ownerCache // by group
+
+	observers []struct{ files, ports atomic.Bool } // by group
 }
 
 // New returns the Host for the groups of a plan. start is exec.Cmd.Start or a wrapper of it.
 func New(plan proof.Plan, groups []resource.Group, units Units, start func(*exec.Cmd) error) *Host {
 	h := &Host{plan: plan, groups: groups, units: units, start: start, mounts: map[string]*mount{}, owners: make([]ownerCache, len(groups))}
+	h.observers = make([]struct{ files, ports atomic.Bool }, len(groups))
 	for _, g := range plan.Groups {
 		for _, fs := range g.Mounts {
 			h.mounts[fs.Dir] = &mount{children: map[string]*child{}}
@@ -41,6 +56,12 @@ func New(plan proof.Plan, groups []resource.Group, units Units, start func(*exec
 // Probe examines a target. It returns soon after ctx has ended, even if a file system hangs.
 func (h *Host) Probe(ctx context.Context, t proof.Target) proof.Result {
 	switch {
+	case t.Aspect == proof.OfData:
+		return h.data(ctx, t.Group)
+	case t.Aspect == proof.OfRoutes:
+		return routes(h.plan.Groups[t.Group].VIPs)
+	case t.Aspect == proof.OfCertificates:
+		return h.certificates(ctx, t.Group)
 	case t.Dir != "":
 		return h.space(ctx, t.Dir)
 	case !t.Port.IsValid():

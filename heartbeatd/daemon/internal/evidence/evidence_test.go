@@ -35,7 +35,7 @@ func TestFullAndFrozenFileSystem(t *testing.T) {
 	want := func(outcome proof.Outcome, excuse string) {
 		t.Helper()
 		s := h.space(t.Context(), dir)
-		if got := h.Excuse(t.Context(), 0); s.Outcome != outcome || !strings.HasSuffix(got, excuse) || (got == "") != (excuse == "") {
+		if got, _ := h.Excuse(t.Context(), 0); s.Outcome != outcome || !strings.HasSuffix(got, excuse) || (got == "") != (excuse == "") {
 			t.Fatalf("got %+v and %q, want outcome %d and %q", s, got, outcome, excuse)
 		}
 	}
@@ -131,9 +131,9 @@ func TestRootsReserveCountsOnceTheServiceMayUseIt(t *testing.T) {
 	}
 	sh(`mkdir "$0"; mkfs.ext4 -q -m 20 "$1" 16M; mount -o loop "$1" "$0"`)
 	defer sh(`umount "$0"`)
-	before := examine(dir, false).Available
+	before := examine(dir, false, "").Available
 	sh(`mount -o remount,resuid=1 "$0"`)
-	if gain := examine(dir, false).Available - before; gain < 3<<20 || gain > 4<<20 {
+	if gain := examine(dir, false, "").Available - before; gain < 3<<20 || gain > 4<<20 {
 		t.Errorf("the reserve of 3.2 MiB counts as %d bytes", gain)
 	}
 }

@@ -3,6 +3,7 @@ package evidence
 import (
 	"cmp"
 	"context"
+	"hash/crc32"
 	"net/netip"
 	"path"
 	"slices"
@@ -99,6 +100,9 @@ func (o *owners) pick(all []sockets.Listener, vips []netip.Addr) proof.Listeners
 				state, _ := proc.Stat(pid)
 				return state != "T"
 			})
+			if !s.UDP {
+				found.Stamp += crc32.ChecksumIEEE([]byte(s.Inode))
+			}
 			found.List = append(found.List, proof.Listener{At: s.At, UDP: s.UDP, Queue: s.Queue, Stopped: stopped})
 		}
 	}

@@ -53,7 +53,7 @@ func (h *Host) child(ctx context.Context, dir, mode string) *child {
 
 func (h *Host) run(ctx context.Context, c *child, dir, mode string) (s proof.Space) {
 	r := proc.Run(ctx, proc.Command{
-		Path: "/proc/self/exe", Args: []string{mode, dir}, Dir: "/", MaxOutput: 8192,
+		Path: "/proc/self/exe", Args: []string{mode, dir, h.ShutdownNotes}, Dir: "/", MaxOutput: 8192,
 		Start: func(cmd *exec.Cmd) error {
 			cmd.Args[0] = processName
 			return h.start(cmd)
@@ -108,21 +108,24 @@ func (h *Host) space(ctx context.Context, dir string) proof.Space {
 }
 
 // Excuse says which file system of a group is full or frozen right now, or returns "". Neither a restart nor a failover
-// would help the group's services then.
-func (h *Host) Excuse(ctx context.Context, group int) string {
+// would help the group's services then. Otherwise stopped is the mount point of one that must be mounted again, if any.
+func (h *Host) Excuse(ctx context.Context, group int) (excuse, stopped string) {
 	for _, fs := range h.plan.Groups[group].Mounts {
 		if fs.InMemory() { // The peer would begin with an empty one.
 			continue
 		}
 		if h.mounts[fs.Dir].frozen() {
-			return "the file system " + fs.Dir + " is frozen"
+			return "the file system " + fs.Dir + " is frozen", ""
 		}
 		c := h.child(ctx, fs.Dir, modeRead)
-		if c.await(ctx, c.began.Add(2*time.Second)).Tight() {
-			return "the file system " + fs.Dir + " is full"
+		switch s := c.await(ctx, c.began.Add(2*time.Second)); {
+		case s.Stopped:
+			return "", fs.Dir
+		case s.Tight():
+			return "the file system " + fs.Dir + " is full", ""
 		}
 	}
-	return ""
+	return "", ""
 }
 
 func (m *mount) frozen() bool {

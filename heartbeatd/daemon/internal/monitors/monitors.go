@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os/exec"
+	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -121,13 +122,14 @@ func (s *Set) runCheck(ctx context.Context, a cluster.Ask, q probe.Question, mir
 	if r.Answer = s.prober.Explain(ctx, q, r); ctx.Err() != nil {
 		return
 	}
-	if excuse := s.storageFault(ctx, s.watched[a.Monitor].Group, q.Resource, r.Answer); excuse != "" {
+	excuse, remount := s.storageFault(ctx, s.watched[a.Monitor].Group, q.Resource, r.Answer)
+	if excuse != "" {
 		r.Answer, r.Reason = monitor.Blocked, excuse+": "+r.Reason
 	}
 	if s.Log.DebugLevel() > 0 {
 		s.Log.Debugf(1, "%s", strings.TrimSuffix(fmt.Sprintf("check of %s: %s after %v: %s", q.Resource.Word, r.Answer, r.Took.Round(time.Millisecond), r.Reason), ": "))
 	}
-	s.Loop.Post(cluster.Answered{Monitor: a.Monitor, ID: a.ID, Answer: r.Answer, Reason: r.Reason})
+	s.Loop.Post(cluster.Answered{Monitor: a.Monitor, ID: a.ID, Answer: r.Answer, Reason: r.Reason, Remount: remount})
 	if r.Process == nil {
 		return
 	}
@@ -151,13 +153,19 @@ func (s *Set) seenRunning(res resource.Resource) bool {
 	return s.Mirrors.IsPrimary(res)
 }
 
-// storageFault returns the fault of the group's storage that explains the failed check of a service, or "".
-func (s *Set) storageFault(ctx context.Context, group int, r resource.Resource, a monitor.Answer) string {
+// storageFault returns the fault of the group's storage that explains a failed check: one that no restart would remove, or
+// else the value of cluster.Answered.Remount.
+func (s *Set) storageFault(ctx context.Context, group int, r resource.Resource, a monitor.Answer) (excuse string, remount int) {
 	failed := a == monitor.Bad || a == monitor.Late || a == monitor.Crashed || a == monitor.StalePID
-	if !failed || s.evidence == nil || r.Spec().Kind != catalog.Service {
-		return ""
+	kind := r.Spec().Kind
+	if !failed || s.evidence == nil || kind != catalog.Service && kind != catalog.Mount {
+		return "", 0
 	}
-	return s.evidence.Excuse(ctx, group)
+	excuse, stopped := s.evidence.Excuse(ctx, group)
+	if kind == catalog.Mount { // The look was still needed: it notes the shutdown of an XFS before the restart ends it.
+		excuse = ""
+	}
+	return excuse, 1 + slices.IndexFunc(s.Groups[group].Resources, func(r resource.Resource) bool { return path.Clean(r.Spec().FS.Dir) == stopped })
 }
 
 // answeredByAnother describes a unit that does not run although its check has passed, or returns "". A monitor line

@@ -5,6 +5,7 @@ package proofs
 import (
 	"context"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -14,9 +15,12 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/internal/fsdamage"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/pace"
 )
 
 // Deps are the dependencies of a Prober. Its functions are called only in the loop.
@@ -27,6 +31,9 @@ type Deps struct {
 	Step    func(cluster.Event)
 	Ending  func() bool // The core takes no more events.
 	Changed func()      // The status must be published again.
+
+	ConfDir, StateDir string
+	VerbNoted         func() bool
 }
 
 // Prober belongs to the main loop.
@@ -36,6 +43,7 @@ type Prober struct {
 	tracker  proof.Tracker
 	running  map[*proof.Probe]context.CancelFunc
 	troubles []cluster.Trouble
+	shutDown []string // This node has notes about the XFS on these mount points.
 }
 
 // New returns a Prober that has nothing to probe until Start.
@@ -55,7 +63,14 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 		plan.AddGroup(specs, func(r int) bool { return monitored(g, r) })
 	}
 	s.host, s.tracker = evidence.New(plan, groups, runner, start), proof.Tracker{Plan: plan}
+	s.host.Settings = evidence.Settings{ConfDir: s.ConfDir, ShutdownNotes: filepath.Join(s.StateDir, fsdamage.NotesDir), URLs: map[int][]string{}}
+	for _, m := range s.Conf.Monitors {
+		if m.Check.Kind == monitor.HTTP {
+			s.host.URLs[m.Group] = append(s.host.URLs[m.Group], m.Check.Target)
+		}
+	}
 	if node := s.Conf.HA.Node; plan.Enabled {
+		s.Loop.Go(func() { s.watchShutdowns(plan.Moving) })
 		s.Loop.Go(func() { s.watchBonds(node, plan.Exclude) })
 	}
 	return s.host
@@ -64,6 +79,7 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 // Show starts the probes that are due, and puts the proofs into a View.
 func (s *Prober) Show(v *cluster.View, core proof.Core) {
 	now := time.Now()
+	s.tracker.VerbNoted = s.VerbNoted()
 	start, drop := s.tracker.Step(now, v, core)
 	for _, p := range drop {
 		if cancel := s.running[p]; cancel != nil {
@@ -108,6 +124,11 @@ func (s *Prober) Report(now time.Time) {
 
 func (s *Prober) reportFindings() {
 	list := s.tracker.Troubles()
+	for _, dir := range s.shutDown {
+		if t, shown := s.tracker.ShutDown(dir, fsdamage.NoteFile(s.host.ShutdownNotes, dir)); shown {
+			list = append(list, t)
+		}
+	}
 	if slices.Equal(list, s.troubles) || s.Ending() {
 		return
 	}
@@ -118,4 +139,17 @@ func (s *Prober) reportFindings() {
 	}
 	s.troubles = list
 	s.Step(cluster.HostTroubles{Source: "proofs", List: list})
+}
+
+// watchShutdowns follows the notes about the file systems on dirs, wherever their groups run.
+func (s *Prober) watchShutdowns(dirs []string) {
+	const interval = 3 * time.Second
+	var reported []string
+	for watches := len(dirs) > 0; watches; watches = pace.Sleep(s.Loop.Context(), pace.Aligned(interval)) {
+		noted := slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool { return !fsdamage.Noted(s.host.ShutdownNotes, dir) })
+		if !slices.Equal(noted, reported) {
+			reported = noted
+			s.Loop.Call(func() { s.shutDown = noted })
+		}
+	}
 }

@@ -55,6 +55,9 @@ func (s *Publisher) Outages() health.Outages { return s.history.Outages() }
 // NoteVerb records whether a verb of hb is unfinished.
 func (s *Publisher) NoteVerb(unfinished bool) { s.verbNoted.Store(unfinished) }
 
+// VerbNoted returns the last value of NoteVerb.
+func (s *Publisher) VerbNoted() bool { return s.verbNoted.Load() }
+
 // Invalidate marks the published View as old.
 func (s *Publisher) Invalidate() { s.dirty = true }
 

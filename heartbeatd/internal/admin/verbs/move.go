@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/internal/getopt"
 )
 
@@ -22,6 +23,7 @@ var moveVerb = verb{
 	Details: `This verb switches the group over to NODE, by default to the standby, and waits until its health checks pass there.
 After an interrupted "hb move", the default is that command's target, so that a repetition does not move the group back.
 It refuses a node on which the group is known not to work or has failed its standby drill, and with --force too if its disk is disconnected and has no current copy.
+It also refuses to leave data behind that a service is known to keep outside its mirror.
 Without "failover per-group" in haext.cf, two nodes move all groups
 of a preferred node together; the plan names them.`,
 	Options: getopt.Table{forceOption},
@@ -132,6 +134,9 @@ func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool
 	}
 	for _, o := range v.Groups {
 		moves := o.Home == g.Home && (o.Key == g.Key || v.Failover == cluster.FailoverPerNode)
+		if why := proof.Unmirrored(&v, o); why != "" && moves && !force && g.Owner != target {
+			return fmt.Errorf("group %s stays on %s: %s; see \"hb status\", or use --force to switch over without that data", g.Label(), g.Owner, why)
+		}
 		if why := v.FailedDrill(o, target); why != "" && moves && !force && isHealthy(g) && g.Owner != target {
 			return fmt.Errorf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, why)
 		}

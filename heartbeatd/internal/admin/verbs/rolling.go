@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/internal/getopt"
 )
 
@@ -82,6 +83,9 @@ func (c *call) rolling(ctx context.Context) error {
 		if err := c.requireAllActive(ctx); err != nil {
 			return err
 		}
+		if err := c.requireMirroredData(ctx); err != nil {
+			return err
+		}
 		expected := []string{cluster.KindDrillFailed} // The command may be the repair.
 		if unfinished {                               // The operator may have corrected the command.
 			expected = append(expected, change.FixedByApply...)
@@ -99,6 +103,17 @@ func (c *call) rolling(ctx context.Context) error {
 		steps = append(steps, r.stepsFor(node)...)
 	}
 	return c.Do(ctx, steps)
+}
+
+// requireMirroredData refuses before the first node is touched. Each switchover would refuse later.
+func (c *call) requireMirroredData(ctx context.Context) error {
+	v, err := c.status(ctx)
+	for _, g := range v.Groups {
+		if why := proof.Unmirrored(&v, g); why != "" {
+			return fmt.Errorf(`nothing was changed, because %s; see "hb status"`, why)
+		}
+	}
+	return err
 }
 
 func (c *call) forgetRolling(ctx context.Context) {
@@ -182,7 +197,7 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 // one reason, and a forced request also accepts a loss of data, so no other problem may be known.
 func onlyFilesDiffer(v cluster.View, g cluster.GroupView, node string) bool {
 	i := slices.IndexFunc(g.Unfit, func(u cluster.UnfitView) bool { return u.Node == node })
-	return i >= 0 && g.DataLoss.Text == "" &&
+	return i >= 0 && g.DataLoss.Text == "" && proof.Unmirrored(&v, g) == "" &&
 		slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == cluster.KindDrift && t.Text == g.Unfit[i].Reason }) &&
 		!slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool {
 			return p.Severity != health.Busy && !slices.Contains(change.FixedByApply, p.Kind) && !problem.Of(p.Kind).Is(problem.Advisory)

@@ -48,17 +48,25 @@ type loginPause struct {
 // errCounted is the verdict on a server that delays each connection without a login, and keeps its thread meanwhile.
 const errCounted warningError = "runs, but is not asked, because connection_control would count each check as a failed login; see hb_service(8)"
 
-// harmlessForMySQL chooses the dialog and the sockets with which a check does not look like an attempt to guess a password.
-func harmlessForMySQL(server process, list []sockets.Endpoint, memoFile string) ([]dialog, []sockets.Endpoint, error) {
-	list = slices.DeleteFunc(list, func(e sockets.Endpoint) bool {
+// exemptForMySQL returns the sockets whose clients max_connect_errors never blocks.
+func exemptForMySQL(list []sockets.Endpoint) []sockets.Endpoint {
+	return slices.DeleteFunc(list, func(e sockets.Endpoint) bool {
 		exempt := e.Network == "unix" || strings.HasPrefix(e.Address, "127.0.0.1:") || strings.HasPrefix(e.Address, "[::1]:")
 		return !exempt || strings.HasSuffix(e.Address, "/mysqlx.sock") || strings.HasSuffix(e.Address, ":33060")
 	})
-	if len(list) == 0 {
+}
+
+func countsConnections(libraries string) bool {
+	return strings.Contains(libraries, "connection_control.so")
+}
+
+// harmlessForMySQL chooses the dialog and the sockets with which a check does not look like an attempt to guess a password.
+func harmlessForMySQL(server process, list []sockets.Endpoint, memoFile string) ([]dialog, []sockets.Endpoint, error) {
+	if list = exemptForMySQL(list); len(list) == 0 {
 		return nil, nil, warningError("runs, but is not asked, because its Unix socket is gone and each check would count towards max_connect_errors")
 	}
 	libraries, pause := server.read("maps"), readMemo[loginPause](memoFile)
-	counts := strings.Contains(libraries, "connection_control.so")
+	counts := countsConnections(libraries)
 	knowsPeer := list[0].Network == "unix" && (strings.Contains(libraries, "/mariadbd") || strings.Contains(libraries, "/auth_socket.so"))
 	switch {
 	case knowsPeer && (pause.PID != server.pid || uptime() > pause.Until):
@@ -102,9 +110,18 @@ func readMySQLGreeting(c io.ReadWriter) (string, error) {
 
 // offerUnknownPlugin answers the greeting as root. The server then admits root by its socket, or asks for another plugin.
 func offerUnknownPlugin(c io.ReadWriter) (string, error) {
-	// The capabilities are LONG_PASSWORD, PROTOCOL_41, SECURE_CONNECTION and PLUGIN_AUTH.
-	const capabilities, maxPacket, utf8 = "\x01\x82\x08\x00", "\x00\x00\x01\x00", "\x21"
-	return mysqlExchange(c, mysqlPacket(1, capabilities+maxPacket+utf8+zeros(23)+"root\x00\x00hb_service\x00"))
+	return mysqlExchange(c, mysqlPacket(1, mysqlLoginHead(0)+unknownPluginLogin))
+}
+
+const (
+	unknownPluginLogin = "root\x00\x00hb_service\x00"
+	mysqlTLS           = 0x08 // This is CLIENT_SSL in the second byte of the capabilities.
+)
+
+// mysqlLoginHead has the capabilities LONG_PASSWORD, PROTOCOL_41, SECURE_CONNECTION and PLUGIN_AUTH, and more in their second byte.
+func mysqlLoginHead(more byte) string {
+	const maxPacket, utf8 = "\x00\x00\x01\x00", "\x21"
+	return string([]byte{0x01, 0x82 | more, 0x08, 0x00}) + maxPacket + utf8 + zeros(23)
 }
 
 // loginMySQL works if root is identified by the Unix socket, as the packages set it up. MariaDB asks for a password first.

@@ -122,9 +122,10 @@ func (t *Tracker) observeRole(now time.Time, v *cluster.View, g cluster.GroupVie
 	}
 }
 
-// Refuted reports whether a real start has shown that the last drill's failure is no obstacle. A start checks no file system.
+// Refuted reports whether a real start has shown that the last drill's failure is no obstacle. A start checks no file system,
+// and works without the mirror's data too.
 func (t *Tracker) Refuted() bool {
-	return t.started.refutes == t.last.failure() && t.last.Outcome == Failed && t.last.Fault != FileSystem
+	return t.started.refutes == t.last.failure() && t.last.Outcome == Failed && t.last.Fault != FileSystem && t.last.Fault != Data
 }
 
 // nextQuick is when a drill without a check of the file system is due, or zero. A failed drill is repeated, because not

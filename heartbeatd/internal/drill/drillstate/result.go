@@ -42,6 +42,7 @@ const (
 	Service    Fault = "service" // A start or a check has failed in time.
 	Timeout    Fault = "timeout"
 	FileSystem Fault = "fsck"
+	Data       Fault = "data" // A service has not used the mirror.
 )
 
 // Result is the end of one drill. The zero value means that there has been none.

@@ -48,7 +48,8 @@ func awaitsProof(p cluster.Problem, v cluster.View) bool {
 	return slices.ContainsFunc(v.Groups, func(g cluster.GroupView) bool {
 		return slices.ContainsFunc(g.Proofs, func(made cluster.ProofView) bool {
 			concerns := slices.Contains(made.Mounts, p.Subject) ||
-				g.Key == p.Subject && (onlyLacksProof(p) || made.Name == proof.Reachable && problem.Of(p.Kind).Is(problem.Unreached))
+				g.Key == p.Subject && (onlyLacksProof(p) || made.Name == proof.Storage && (p.Kind == proof.KindUnmirrored || p.Kind == proof.KindMaybeUnmirrored) ||
+					made.Name == proof.Reachable && problem.Of(p.Kind).Is(problem.Unreached))
 			return concerns && !proof.Holds(made)
 		})
 	})

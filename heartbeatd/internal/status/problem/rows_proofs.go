@@ -1,9 +1,15 @@
 package problem
 
 var (
-	showProofs  = Step{Text: "To see the proofs and their age", Command: "hb status -v"}
-	findLarge   = Step{Text: "Delete or move files that are not needed, but never a database's own files. To find large ones, run on {node}", Command: "du -xah {subject} | sort -h | tail", On: "{node}"}
-	growMirror  = Step{Text: "Or enlarge the disks of both nodes, and run", Command: "hb disk grow {group}"}
+	showProofs = Step{Text: "To see the proofs and their age", Command: "hb status -v"}
+	findLarge  = Step{Text: "Delete or move files that are not needed, but never a database's own files. To find large ones, run on {node}", Command: "du -xah {subject} | sort -h | tail", On: "{node}"}
+	growMirror = Step{Text: "Or enlarge the disks of both nodes, and run", Command: "hb disk grow {group}"}
+	mirrorData = []Step{
+		{Text: "Stop the group, move that data onto the mirror, and set its new path on all nodes, as the runbook shows"},
+		{Text: `If that data need not fail over, add "proofs_exclude DIRECTORY" to haext.cf instead, and run`, Command: "hb apply"}}
+	renewCertificate = []Step{
+		{Text: "Renew the certificate on {node}, reload the service, and copy the files to the standby with", Command: "hb apply", On: "{node}"},
+		{Text: `If no client verifies it, add "proofs_exclude tls:PORT" to haext.cf instead`}}
 	cannotStore = []Effect{{When: SameGroup, Traits: Outage | Symptom, Kinds: []string{
 		"service_degraded", "service_not_listening", "port_unreachable", "start_failed", "last_start_failed", "group_barred", "group_incomplete", "resource_not_started"}}}
 )
@@ -56,10 +62,44 @@ var proofs = []Row{
 		Manual: "A program that does not belong to the group listens on one of its ports, on all addresses of the standby.",
 	},
 	{
+		Kind: "default_route_missing", Severity: Warning, Traits: OwnWords | Advisory | Unreached, Runbook: "clients-cannot-connect",
+		Next: []Step{{Text: "Switch over, and then restore the default route of {node}", Command: "hb move {group}"},
+			{Text: `If no client needs a router, add "proofs_exclude route" to haext.cf instead`}},
+		Manual: "The active node has had no default route for 15 s, but a standby has one.",
+	},
+	{
+		Kind: "certificate_expiring", Severity: Warning, Traits: Foresight | Advisory | Shared, Runbook: "a-certificate-expires",
+		Next:   renewCertificate,
+		Manual: "A TLS certificate that a service presents is in the last tenth of its life, and expires within 14 days.",
+	},
+	{
+		Kind: "certificate_invalid", Severity: Critical, Traits: Advisory | Shared | Elsewhere, Runbook: "a-certificate-expires",
+		Next:   renewCertificate,
+		Manual: "Such a certificate has expired, or is not valid yet, so clients that verify it are refused.",
+	},
+	{
 		Kind: "bond_port_dead", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "the-client-link-is-down",
 		Next: []Step{{Text: "Repair the cable or the switch port. To see the link, run on {node}", Command: "ip -d link show {subject}", On: "{node}"},
 			{Text: `If the port is unused on purpose, add "proofs_exclude bond:{subject}" to haext.cf instead`}},
 		Manual: "A bond still works, but one of its ports has no link.",
+	},
+	{
+		Kind: "data_not_mirrored", Severity: Warning, Rank: 160, Traits: Advisory, Runbook: "data-is-not-mirrored",
+		Causes: []Effect{effect(SameSubject, "drill_failed")},
+		Next:   mirrorData,
+		Manual: `A known database, or a service with \fBStateDirectory=\fR, keeps data on a local disk.
+A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic failover still happens.`,
+	},
+	{
+		Kind: "data_maybe_not_mirrored", Severity: Warning, Traits: Advisory, Runbook: "data-is-not-mirrored",
+		Next:   mirrorData,
+		Manual: "A service has written nothing to its mirror, but has had a file on a local disk open for writing for 15 s.",
+	},
+	{
+		Kind: "file_system_damaged", Severity: Warning, Rank: 111, Traits: OwnWords | Advisory | Shared, Runbook: "a-file-system-is-damaged",
+		Causes: append([]Effect{effect(SameGroup, "storage_write_failed", "drill_failed")}, cannotStore...),
+		Next:   []Step{{Text: "The damage is in the mirror, so a failover does not help. Take a snapshot, stop the group and run fsck, as the runbook shows"}, remedy},
+		Manual: "ext4 has recorded errors, or XFS has shut down.\nNothing repairs it by itself, and \\fBhb cleanup\\fR does not end this problem.",
 	},
 	{
 		Kind: "storage_almost_full", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "the-mirror-is-full",

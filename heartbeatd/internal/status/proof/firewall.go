@@ -47,7 +47,7 @@ func (f Firewall) judge(t *Tracker, p *Probe) finding {
 	blocked := func(standby netip.Addr) finding {
 		text := fmt.Sprintf("clients could not reach group %s after a failover: a firewall blocks port %d at the standby's address %s, but not on %s",
 			t.groups[p.Group].Label(), p.Port.Port(), standby, p.owner)
-		return finding{KindBlockedOnStandby, text, acceptTime}
+		return finding{kind: KindBlockedOnStandby, text: text, grace: acceptTime}
 	}
 	switch isOwner := p.owner == t.node; {
 	case f.Admits && f.Missed:

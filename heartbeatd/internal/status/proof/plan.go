@@ -15,12 +15,17 @@ type Plan struct {
 	Enabled bool     // Without "proofs yes", only the free space of monitored file systems is read.
 	Exclude []string // These are the words of proofs_exclude.
 	Groups  []Group  // They are in the order of haresources.
+
+	Moving []string // These are the mount points of the devices that follow their groups.
 }
 
 // Group is what can be probed of one group.
 type Group struct {
 	VIPs   []netip.Addr
 	Mounts []catalog.FS
+
+	Services bool // It runs a program.
+	Mirrored bool // It has a mirror, on which its data belongs.
 }
 
 // AddGroup appends a group. monitored reports whether the resource with an index has a monitor.
@@ -31,7 +36,12 @@ func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 		if ip := s.VIP.IP; ip.IsValid() && !ip.IsLinkLocalUnicast() && p.Enabled && !slices.Contains(p.Exclude, ip.String()) {
 			g.VIPs = append(g.VIPs, ip)
 		}
+		g.Services = g.Services || s.Kind == catalog.Service && s.RunsProgram()
+		g.Mirrored = g.Mirrored || s.Kind == catalog.Mirror || catalog.IsDRBDDevice(s.FS.Device)
 		fs := s.FS
+		if fs.OwnsDevice() && path.IsAbs(fs.Dir) {
+			p.Moving = append(p.Moving, path.Clean(fs.Dir))
+		}
 		if !path.IsAbs(fs.Dir) || fs.IsBind() && needs.Within(fs.Device, dirs...) {
 			continue
 		}

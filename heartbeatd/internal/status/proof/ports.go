@@ -40,6 +40,7 @@ type Listeners struct {
 	Complete bool // The processes of all services are known, so the group has no other sockets.
 	Error    string
 	Own      netip.Addr // This is as in Firewall.
+	Stamp    uint32     // It changes when a service opens its TCP ports again, as after a restart.
 }
 
 // Serve reports whether a client of a virtual IP finds any of the sockets.
@@ -54,8 +55,12 @@ func (l Listeners) accept(at netip.AddrPort) bool {
 func (l Listeners) judge(t *Tracker, p *Probe) (f finding) {
 	name := t.groups[p.Group].Label()
 	if l.Error != "" {
-		return finding{KindMissing, fmt.Sprintf("the ports of group %s on %s cannot be listed: %s", name, t.node, l.Error), startTime}
+		return finding{kind: KindMissing, text: fmt.Sprintf("the ports of group %s on %s cannot be listed: %s", name, t.node, l.Error), grace: startTime}
 	}
+	if tls := t.probe(p.Group, OfCertificates); tls != nil && p.sockets != 0 && p.sockets != l.Stamp {
+		tls.next = time.Time{}
+	}
+	p.sockets = l.Stamp
 	queues := p.queues
 	p.address, p.ports, p.queues = l.Own, nil, map[netip.AddrPort]int{}
 	for _, vip := range t.Groups[p.Group].VIPs {
@@ -65,7 +70,7 @@ func (l Listeners) judge(t *Tracker, p *Probe) (f finding) {
 		for _, s := range l.List {
 			at := netip.AddrPortFrom(vip, s.At.Port())
 			if f.kind == "" && !s.UDP && t.served[at] && !t.excludes(at) && !l.accept(at) { // Another service of the group hides this one.
-				f = finding{KindNotListening, fmt.Sprintf("group %s no longer listens on %s, only on %s", name, at, s.At), bindTime}
+				f = finding{kind: KindNotListening, text: fmt.Sprintf("group %s no longer listens on %s, only on %s", name, at, s.At), grace: bindTime}
 			}
 			if s.UDP || !s.serves(vip) || t.excludes(at) || slices.Contains(p.ports, at) {
 				continue
@@ -73,7 +78,7 @@ func (l Listeners) judge(t *Tracker, p *Probe) (f finding) {
 			p.ports, p.queues[at] = append(p.ports, at), s.Queue
 			// The kernel answers the standby for a service that hangs, but the queue of that service never gets shorter.
 			if f.kind == "" && (s.Stopped || s.Queue > 0 && s.Queue >= queues[at]) {
-				f = finding{KindNotAccepting, fmt.Sprintf("group %s accepts no connections at %s: its service on %s hangs or is overloaded", name, at, t.node), acceptTime}
+				f = finding{kind: KindNotAccepting, text: fmt.Sprintf("group %s accepts no connections at %s: its service on %s hangs or is overloaded", name, at, t.node), grace: acceptTime}
 			}
 		}
 	}
@@ -91,9 +96,9 @@ func (l Listeners) elsewhere(group string, vip netip.Addr) finding {
 	}
 	text := fmt.Sprintf("no service of group %s listens on its virtual IP %s", group, vip)
 	if len(others) == 0 {
-		return finding{KindNotListening, text, startTime}
+		return finding{kind: KindNotListening, text: text, grace: startTime}
 	}
-	return finding{KindNotListening, text + ", only on " + addresses(others), bindTime}
+	return finding{kind: KindNotListening, text: text + ", only on " + addresses(others), grace: bindTime}
 }
 
 func addresses(list []netip.AddrPort) string {
@@ -121,5 +126,5 @@ func (r Reach) judge(t *Tracker, p *Probe) finding {
 	if r.Error == "" {
 		return finding{}
 	}
-	return finding{KindUnreachable, fmt.Sprintf("%s cannot reach group %s at %s: %s", t.node, t.groups[p.Group].Label(), p.Port, r.Error), startTime}
+	return finding{kind: KindUnreachable, text: fmt.Sprintf("%s cannot reach group %s at %s: %s", t.node, t.groups[p.Group].Label(), p.Port, r.Error), grace: startTime}
 }

@@ -73,6 +73,12 @@ const (
 	KindFrozen           = "storage_frozen"
 	KindSlow             = "storage_slow"
 	KindWriteFailed      = "storage_write_failed"
+	KindUnmirrored       = "data_not_mirrored"
+	KindMaybeUnmirrored  = "data_maybe_not_mirrored"
+	KindDamaged          = "file_system_damaged"
+	KindNoRoute          = "default_route_missing"
+	KindExpiring         = "certificate_expiring"
+	KindExpired          = "certificate_invalid"
 )
 
 // Holds reports whether a proof allows the status OK.

@@ -29,6 +29,12 @@ type pair struct {
 	silent                  bool                // The standby's report no longer changes.
 	drills                  []cluster.DrillView // These are on b.
 	probed                  map[proof.Target]bool
+
+	data         proof.Data
+	routes       map[string]proof.Routes // by node
+	certificates proof.Certificates
+	runs         [4]int  // by aspect
+	older        [2]bool // These nodes run 0.5.0.
 }
 
 type node struct {
@@ -57,7 +63,7 @@ func space(used, available, freeInodes uint64) proof.Space {
 
 func newPair(plan proof.Plan, groups int) *pair {
 	for range groups {
-		plan.AddGroup([]catalog.Spec{catalog.DescribeWord("Filesystem::/dev/drbd0::/data/::ext4"), catalog.DescribeWord("192.0.2.10/24")}, func(int) bool { return true })
+		plan.AddGroup([]catalog.Spec{catalog.DescribeWord("Filesystem::/dev/drbd0::/data/::ext4"), catalog.DescribeWord("192.0.2.10/24"), catalog.DescribeWord("postgresql")}, func(int) bool { return true })
 	}
 	p := &pair{now: time.Unix(1e9, 0), owner: "a", check: cluster.CheckPassed, probed: map[proof.Target]bool{},
 		space: space(gib, gib, 500), listeners: listening("0.0.0.0:5432", "[::]:5432", "127.0.0.1:9"), reach: proof.Reach{}}
@@ -104,7 +110,9 @@ func (p *pair) run(seconds int) (worst string) {
 			n.view, n.history = v, n.history.After(*v.Health)
 			worst = health.Severities[max(health.Rank(worst), health.Rank(v.Health.Severity))]
 			if report, due := n.Report(p.now, time.Second/2); due && (i == 0 || !p.silent) {
-				n.report = report
+				if n.report = report; p.older[i] {
+					n.report = cluster.ProofReport(strings.NewReplacer(" L1", "", " U", "").Replace(string(report)))
+				}
 			}
 			n.waiting = p.answer(n, append(n.waiting, start...))
 		}
@@ -114,9 +122,14 @@ func (p *pair) run(seconds int) (worst string) {
 
 func (p *pair) answer(n *node, probes []*proof.Probe) (waiting []*proof.Probe) {
 	for _, probe := range probes {
-		p.probed[probe.Target] = true
+		if probe.Aspect == proof.NoAspect {
+			p.probed[probe.Target] = true
+		}
 		result := p.listeners
-		if probe.Dir != "" {
+		if probe.Aspect != proof.NoAspect {
+			result = map[proof.Aspect]proof.Result{proof.OfData: p.data, proof.OfRoutes: p.routes[n.view.Node], proof.OfCertificates: p.certificates}[probe.Aspect]
+			p.runs[probe.Aspect]++
+		} else if probe.Dir != "" {
 			result = p.space
 		} else if probe.Peer.IsValid() {
 			result = proof.Firewall{Admits: !p.blocks[probe.Peer.String()], Own: netip.MustParseAddr(addressOf[n.view.Node]),
@@ -240,7 +253,7 @@ func TestOnlyWhatTheFilesAskForIsProbed(t *testing.T) {
 		for _, made := range p.nodes[1].view.Groups[0].Proofs {
 			got = append(got, made.State)
 		}
-		if strings.Join(got, " ") != want || (p.nodes[0].report != "") != plan.Enabled {
+		if strings.Join(got, " ") != want || (p.nodes[0].report != "") != plan.Enabled || (p.runs != [4]int{}) != plan.Enabled {
 			t.Errorf("%+v: got %v and the report %q, want %s", plan, got, p.nodes[0].report, want)
 		}
 	}
@@ -257,6 +270,7 @@ func TestManyGroupsTakeTurnsInAShortReport(t *testing.T) {
 // No report makes the standby probe more than 16 ports, or those of another virtual IP.
 func FuzzReport(f *testing.F) {
 	f.Add("1 0,o,p1,p2,p3,p0,0,192.0.2.1,0:5432")
+	f.Add("1 L1 U 0,o,p1,p2,p3,p0,0,,r3,dm")
 	f.Add("0,o,,x,p-1,f,255,1:1,0:99999 7,s -1")
 	f.Fuzz(func(t *testing.T, report string) {
 		p := newPair(proof.Plan{Enabled: true}, 1)
@@ -265,7 +279,7 @@ func FuzzReport(f *testing.F) {
 		start, _ := p.nodes[1].Step(p.now, &v, p)
 		p.nodes[1].Show(p.now, &v)
 		for _, probe := range start {
-			if probe.Port.Addr().String() != "192.0.2.10" || len(start) > 32 {
+			if probe.Aspect != proof.OfRoutes && probe.Port.Addr().String() != "192.0.2.10" || len(start) > 33 {
 				t.Errorf("%d probes, among them %+v", len(start), probe.Target)
 			}
 		}

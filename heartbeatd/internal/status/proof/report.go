@@ -12,9 +12,9 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
-// A report is a serial number and an entry for each group, separated by spaces. An entry has these fields:
+// A report is a serial number, the words of rollout.go, and an entry for each group, separated by spaces. An entry has these fields:
 //
-//	INDEX,o|s,MARK,MARK,MARK,MARK,GAP,[OWN-ADDRESS][,VIP-INDEX:PORT]...[,DRILL-FACT]...
+//	INDEX,o|s,MARK,MARK,MARK,MARK,GAP,[OWN-ADDRESS][,VIP-INDEX:PORT]...[,DRILL-FACT]...[,rROUTES][,dm|dl]
 //
 // The sender is the group's owner or a standby. A mark is the first letter of a state, and the age in seconds if it has
 // one. Ages need no common clock.
@@ -33,6 +33,8 @@ type entry struct {
 	address netip.Addr // See firewall.go.
 	ports   []netip.AddrPort
 	drill   drillFacts
+	routes  Routes
+	data    string    // This is AllMirrored, SomeLocal or empty.
 	heard   time.Time // This is set for the entry of a peer.
 }
 
@@ -45,7 +47,8 @@ func missingEntry() (e entry) {
 
 // saysSame reports whether two entries differ only in their times.
 func (e entry) saysSame(other entry) bool {
-	return e.owner == other.owner && e.gap == other.gap && e.drill == other.drill && e.address == other.address && slices.Equal(e.ports, other.ports) &&
+	return e.owner == other.owner && e.gap == other.gap && e.drill == other.drill && e.routes == other.routes && e.data == other.data &&
+		e.address == other.address && slices.Equal(e.ports, other.ports) &&
 		slices.EqualFunc(e.marks[:], other.marks[:], func(a, b mark) bool { return a.state == b.state })
 }
 
@@ -68,7 +71,7 @@ func (t *Tracker) Report(now time.Time, keepalive time.Duration) (report cluster
 		return "", false
 	}
 	s.serial++
-	text, sent := strconv.AppendUint(nil, uint64(s.serial), 10), 0
+	text, sent := fmt.Append(nil, s.serial, t.rollout.words()), 0
 	for ; sent < len(t.own) && len(text) < reportSize; sent++ {
 		text = t.appendEntry(text, now, (s.first+sent)%len(t.own))
 	}
@@ -92,12 +95,20 @@ func (t *Tracker) appendEntry(text []byte, now time.Time, g int) []byte {
 	for _, at := range e.ports {
 		text = fmt.Appendf(text, ",%d:%d", slices.Index(t.Groups[g].VIPs, at.Addr()), at.Port())
 	}
-	return e.drill.append(text, now)
+	text = e.drill.append(text, now)
+	if e.routes != 0 {
+		text = fmt.Appendf(text, ",r%d", e.routes)
+	}
+	if e.data != "" {
+		text = append(text, ',', 'd', e.data[0])
+	}
+	return text
 }
 
 // received is what a live peer has reported.
 type received struct {
 	last    cluster.ProofReport
+	words   []string
 	entries map[int]entry
 }
 
@@ -116,8 +127,8 @@ func (t *Tracker) receive(now time.Time, v *cluster.View) {
 		if peer.last == n.ProofReport {
 			continue
 		}
-		peer.last = n.ProofReport
-		for word := range strings.FieldsSeq(string(n.ProofReport)) {
+		peer.last, peer.words = n.ProofReport, strings.Fields(string(n.ProofReport))
+		for _, word := range peer.words {
 			if g, e, ok := t.parseEntry(now, word); ok {
 				peer.entries[g] = e
 			}
@@ -148,6 +159,16 @@ func (t *Tracker) parseEntry(now time.Time, word string) (g int, e entry, ok boo
 	gap, _ := strconv.ParseUint(fields[fixed-2], 10, 8)
 	e.address, _ = netip.ParseAddr(fields[fixed-1])
 	e.gap, e.drill = arbiter.Gap(gap), parseDrillFacts(fields[fixed:], now)
+	for _, field := range fields[fixed:] {
+		switch field {
+		case "r1", "r2", "r3":
+			e.routes = Routes(field[1] - '0')
+		case "dm":
+			e.data = AllMirrored
+		case "dl":
+			e.data = SomeLocal
+		}
+	}
 	for _, field := range fields[fixed:min(len(fields), fixed+maxPorts)] {
 		var vip, port uint16
 		if _, err := fmt.Sscanf(field, "%d:%d", &vip, &port); err == nil && int(vip) < len(t.Groups[g].VIPs) {

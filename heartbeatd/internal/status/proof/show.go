@@ -28,6 +28,7 @@ func (t *Tracker) Show(now time.Time, v *cluster.View) {
 					view.Text += basis(now, view.Tested)
 				}
 			case storage:
+				view.Data = t.entryOf(now, v.Groups[g].Owner, g).data
 				for _, fs := range t.Groups[g].Mounts {
 					view.Mounts = append(view.Mounts, fs.Dir)
 				}
@@ -59,7 +60,7 @@ func (t *Tracker) judge(now time.Time, v *cluster.View, g, proof int) (mark, str
 	case !t.Enabled && m.state != Failed:
 		return mark{state: Off}, `haext.cf lacks "proofs yes", which "hb tune" adds`
 	case proof == reachable && (len(t.Groups[g].VIPs) == 0 || m.state == Passed && len(owner.ports) == 0),
-		proof == storage && len(t.Groups[g].Mounts) == 0,
+		proof == storage && len(t.Groups[g].Mounts) == 0 && m.state != Failed,
 		proof == failover && (gap == arbiter.NoStandby || slices.Contains(t.Exclude, Failover)):
 		m = mark{state: Off}
 	case proof == reachable && m.state == Passed && gap == arbiter.NoStandby:
@@ -77,22 +78,25 @@ func (t *Tracker) judge(now time.Time, v *cluster.View, g, proof int) (mark, str
 		return m, row.claim
 	case m.state == Failed && proof == failover:
 		return m, row.denial + gap.Fault(group.Owner)
+	case m.state == Failed && proof == storage && hasTrouble(v, group, KindUnmirrored, KindMaybeUnmirrored):
+		return m, "it stores data outside its mirror"
 	case m.state == Failed:
 		return m, row.denial
 	}
 	return m, "there is no recent proof that " + row.claim
 }
 
+func hasTrouble(v *cluster.View, g cluster.GroupView, kinds ...string) bool {
+	return slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return slices.Contains(kinds, t.Kind) && t.Subject == g.Key })
+}
+
 func serviceMark(v *cluster.View, g cluster.GroupView, passedAt time.Time) mark {
-	has := func(kind string) bool {
-		return slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == kind && t.Subject == g.Key })
-	}
 	switch state := cmp.Or(checkStates[g.Check], Missing); {
 	case state != Passed:
 		return mark{state: state}
-	case has("service_degraded"):
+	case hasTrouble(v, g, "service_degraded"):
 		return mark{state: Failed}
-	case has("service_unknown"): // A check is overdue.
+	case hasTrouble(v, g, "service_unknown"): // A check is overdue.
 		return mark{Stale, passedAt}
 	}
 	return mark{Passed, passedAt}

@@ -2,9 +2,11 @@ package proof
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/wording"
 )
 
 // WriteLimit is how long a small write may take.
@@ -40,6 +42,9 @@ type Space struct {
 	Used, Available    uint64 // These are bytes. The blocks that are reserved for root are in neither, as in df.
 	Inodes, FreeInodes uint64 // They are 0 if the file system has no limit.
 	Settings           uint32 // This is the stamp of the settings in it, or 0.
+
+	Errors  int  // ext4 has recorded this many since the last fsck.
+	Stopped bool // It has turned read-only or has shut down, and works again only when it is mounted again.
 }
 
 func percent(used, free uint64) uint64 {
@@ -65,9 +70,14 @@ func (s Space) Tight() bool { return s.lacks(tightBytes, tightInodes) != "" }
 
 func (s Space) judge(t *Tracker, p *Probe) finding {
 	found := func(kind string, grace time.Duration, format string, args ...any) finding {
-		return finding{kind, fmt.Sprintf("the file system %s on %s ", p.Dir, t.node) + fmt.Sprintf(format, args...), grace}
+		return finding{kind: kind, text: fmt.Sprintf("the file system %s on %s ", p.Dir, t.node) + fmt.Sprintf(format, args...), grace: grace}
 	}
 	p.settings = s.Settings
+	if s.Errors > 0 && !t.excludesDamage(p.Dir) {
+		p.damage = finding{kind: KindDamaged, text: fmt.Sprintf("the file system %s is damaged and needs fsck: ext4 has recorded %s in it", p.Dir, wording.Count(s.Errors, "error", "errors"))}
+	} else if s.Outcome != Frozen && s.Outcome != Slow {
+		p.damage = finding{}
+	}
 	lacks := s.lacks(fullBytes, 1)
 	if check := t.groups[p.Group].Check; check != cluster.CheckPassed && check != cluster.CheckNone {
 		lacks = s.lacks(tightBytes, tightInodes)
@@ -91,4 +101,13 @@ func (s Space) judge(t *Tracker, p *Probe) finding {
 		return found(KindAlmostFull, 0, "has used %d%% of its inodes", inodes)
 	}
 	return finding{}
+}
+
+func (p *Plan) excludesDamage(dir string) bool { return slices.Contains(p.Exclude, "fsck:"+dir) }
+
+// ShutDown returns the problem of an XFS that has shut down on this node. XFS records no errors, so the node keeps a note.
+func (t *Tracker) ShutDown(dir, note string) (trouble cluster.Trouble, shown bool) {
+	f := finding{kind: KindDamaged, text: "the file system " + dir + " may be damaged and needs fsck: XFS has shut it down after an error",
+		remedy: "when xfs_repair has passed, remove " + note + " on " + t.node}
+	return f.trouble(dir), t.Current() && !t.excludesDamage(dir)
 }

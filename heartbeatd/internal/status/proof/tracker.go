@@ -18,10 +18,22 @@ const (
 	afterProblem = 5 * time.Second
 )
 
-// Target is what a probe examines: the file system at Dir, or else the port Port from the standby, or else the
-// listening sockets of the group.
+// Aspect is a property of a whole group that has a probe of its own.
+type Aspect uint8
+
+// These are the aspects, each with the type of its Result.
+const (
+	NoAspect       Aspect = iota
+	OfData                // Data
+	OfRoutes              // Routes
+	OfCertificates        // Certificates
+)
+
+// Target is what a probe examines: an Aspect, or else the file system at Dir, or else the port Port from the standby, or
+// else the listening sockets of the group.
 type Target struct {
 	Group   int
+	Aspect  Aspect
 	Dir     string
 	Port    netip.AddrPort
 	Peer    netip.Addr    // If it is valid, it replaces the virtual IP of Port.
@@ -44,17 +56,29 @@ type Probe struct {
 	ports    []netip.AddrPort
 	queues   map[netip.AddrPort]int
 	settings uint32
+	sockets  uint32  // This is Listeners.Stamp.
+	damage   finding // It comes on top of any other finding about a file system.
+	routes   Routes
+	data     dataMemory
 }
 
 // finding is what one run of a probe has found. The zero value is a pass.
 type finding struct {
 	kind, text string
 	grace      time.Duration // It is normal for this long.
+
+	names  string // This follows the text, and is not in our own words.
+	remedy string
 }
 
-// Result is the outcome of one run of a probe: Space, Listeners, Reach or Firewall.
+// Result is the outcome of one run of a probe: Space, Listeners, Reach, Firewall, or that of an Aspect.
 type Result interface {
 	judge(t *Tracker, p *Probe) finding
+}
+
+// paced is a Result whose probe is too costly for the usual pauses.
+type paced interface {
+	pause(now time.Time, p *Probe) time.Duration
 }
 
 // Core has the evidence that needs no probe.
@@ -66,15 +90,18 @@ type Core interface {
 // Tracker has the proofs as one node knows them.
 type Tracker struct {
 	Plan
-	VerbRuns bool // A verb of hb runs on this node.
+	VerbRuns  bool // A verb of hb runs on this node.
+	VerbNoted bool // A verb of hb is unfinished on any node.
 
-	node   string
-	groups []cluster.GroupView
-	probes [][]*Probe // by group
-	own    []entry    // by group
-	peers  map[string]*received
-	sender sender
-	served map[netip.AddrPort]bool // These ports have been open at a virtual IP, on any node.
+	now     time.Time // of the last Step or Done
+	rollout rollout
+	node    string
+	groups  []cluster.GroupView
+	probes  [][]*Probe // by group
+	own     []entry    // by group
+	peers   map[string]*received
+	sender  sender
+	served  map[netip.AddrPort]bool // These ports have been open at a virtual IP, on any node.
 }
 
 // Step takes the present View, and returns the probes to run now and those whose result is no longer wanted.
@@ -83,12 +110,13 @@ func (t *Tracker) Step(now time.Time, v *cluster.View, core Core) (start, drop [
 		t.probes, t.own = make([][]*Probe, len(t.Groups)), make([]entry, len(t.Groups))
 		t.served = map[netip.AddrPort]bool{}
 	}
-	t.node, t.groups = v.Node, slices.Clone(v.Groups)
+	t.now, t.node, t.groups = now, v.Node, slices.Clone(v.Groups)
 	t.receive(now, v)
+	t.followRollout(v)
 	for g := range t.Groups {
-		old, owner := t.probes[g], v.Groups[g].Owner
+		old, owner, targets := t.probes[g], v.Groups[g].Owner, t.targets(now, v, g)
 		t.probes[g] = nil
-		for _, target := range t.targets(now, v, g) {
+		for _, target := range targets {
 			p := &Probe{Target: target, owner: owner}
 			if i := slices.IndexFunc(old, func(o *Probe) bool { return o.Target == target && o.owner == owner }); i >= 0 {
 				p = old[i]
@@ -118,6 +146,9 @@ func (t *Tracker) targets(now time.Time, v *cluster.View, g int) (list []Target)
 		return nil
 	}
 	list = t.firewallTargets(now, v, g)
+	if t.Enabled && !slices.Contains(t.Exclude, excludeRoute) {
+		list = append(list, Target{Group: g, Aspect: OfRoutes})
+	}
 	if group.Owner != v.Node {
 		for _, port := range t.entryOf(now, group.Owner, g).ports {
 			list = append(list, Target{Group: g, Port: port})
@@ -127,15 +158,35 @@ func (t *Tracker) targets(now time.Time, v *cluster.View, g int) (list []Target)
 	for _, fs := range t.Groups[g].Mounts {
 		list = append(list, Target{Group: g, Dir: fs.Dir})
 	}
-	if started := group.Check != cluster.CheckPending && group.Check != cluster.CheckFailed && len(group.Absent) == 0; started && len(t.Groups[g].VIPs) > 0 {
+	started := group.Check != cluster.CheckPending && group.Check != cluster.CheckFailed && len(group.Absent) == 0
+	if started && len(t.Groups[g].VIPs) > 0 {
 		list = append(list, Target{Group: g})
 	}
+	if !t.Enabled || !t.Groups[g].Services {
+		return list
+	}
+	// The first observation waits for the start, but a finding must outlast a restart.
+	if t.Groups[g].Mirrored && (started || t.probe(g, OfData) != nil) {
+		list = append(list, Target{Group: g, Aspect: OfData})
+	}
+	if started && t.Current() {
+		list = append(list, Target{Group: g, Aspect: OfCertificates})
+	}
 	return list
+}
+
+// probe returns this node's probe of an aspect of group g, or nil.
+func (t *Tracker) probe(g int, aspect Aspect) *Probe {
+	if i := slices.IndexFunc(t.probes[g], func(p *Probe) bool { return p.Aspect == aspect }); i >= 0 {
+		return t.probes[g][i]
+	}
+	return nil
 }
 
 // Done takes the result of a probe, and reports whether the status may have changed.
 func (t *Tracker) Done(now time.Time, p *Probe, r Result) (news bool) {
 	before, ports := p.mark(now).state, p.ports
+	t.now = now
 	f := r.judge(t, p)
 	p.running, p.finding = false, f
 	if f.kind == "" || f.kind == KindAlmostFull || f.kind == KindTakenOnStandby {
@@ -144,7 +195,9 @@ func (t *Tracker) Done(now time.Time, p *Probe, r Result) (news bool) {
 		p.since = cmp.Or(p.since, now)
 	}
 	p.shown = f.kind != "" && now.Sub(p.since) >= f.grace
-	switch {
+	switch costly, isPaced := r.(paced); {
+	case isPaced:
+		p.next = now.Add(costly.pause(now, p))
 	case p.since.IsZero():
 		p.next = now.Add(afterPass)
 	case p.shown:
@@ -163,10 +216,25 @@ func (p *Probe) mark(now time.Time) mark {
 		return mark{state: Failed}
 	case p.passedAt.IsZero():
 		return mark{state: Missing}
+	case p.Aspect == OfData: // It is repeated less often than the test of a write, whose age counts.
+		return mark{Passed, now}
 	case now.Sub(p.passedAt) > maxAge:
 		return mark{Stale, p.passedAt}
 	}
 	return mark{Passed, p.passedAt}
+}
+
+// partOf returns what a probe adds to a proof.
+func (t *Tracker) partOf(now time.Time, p *Probe) (proof int, m mark, counts bool) {
+	switch m = p.mark(now); {
+	case p.Aspect == OfData:
+		return storage, m, t.Current() || !p.shown
+	case p.Aspect == OfRoutes:
+		return reachable, m, t.Current() && m.state == Failed
+	case p.Dir != "":
+		return storage, m, true
+	}
+	return reachable, m, p.Aspect == NoAspect && !p.Peer.IsValid()
 }
 
 // ownEntry returns this node's parts of the proofs of group g.
@@ -182,12 +250,10 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	var probed [count]bool
 	for _, p := range t.probes[g] {
 		e.ports, e.address = append(e.ports, p.ports...), cmp.Or(e.address, p.address)
-		if p.Peer.IsValid() {
+		e.routes |= p.routes
+		proof, m, counts := t.partOf(now, p)
+		if !counts {
 			continue
-		}
-		proof, m := reachable, p.mark(now)
-		if p.Dir != "" {
-			proof = storage
 		}
 		if probed[proof] {
 			m = m.and(e.marks[proof])
@@ -199,6 +265,9 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	}
 	var at time.Time
 	ready := core.Readiness(v, g)
+	if p := t.probe(g, OfData); p != nil && t.Current() {
+		e.data, ready.DataStays = p.data.place, p.shown && p.finding.kind == KindUnmirrored
+	}
 	ready.PortUnusable = slices.ContainsFunc(t.probes[g], func(p *Probe) bool {
 		return p.shown && (p.finding.kind == KindBlockedOnStandby || p.finding.kind == KindTakenOnStandby)
 	})
@@ -219,14 +288,27 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 func (t *Tracker) Troubles() (list []cluster.Trouble) {
 	for g, probes := range t.probes {
 		var kinds []string
-		for _, p := range probes {
-			if f := p.finding; p.shown && !slices.Contains(kinds, f.kind) {
+		add := func(p *Probe, f finding) {
+			if f.kind != "" && !slices.Contains(kinds, f.kind) {
 				kinds = append(kinds, f.kind)
-				trouble := cluster.Trouble{Kind: f.kind, Subject: cmp.Or(p.Dir, t.groups[g].Key), Text: f.text}
-				trouble.Critical = problem.Of(f.kind).Severity == problem.Critical
-				list = append(list, trouble)
+				list = append(list, f.trouble(cmp.Or(p.Dir, t.groups[g].Key)))
+			}
+		}
+		for _, p := range probes {
+			if p.shown && (p.Aspect == NoAspect || t.Current()) {
+				add(p, p.finding)
+			}
+			if t.Current() {
+				add(p, p.damage)
 			}
 		}
 	}
 	return list
+}
+
+// trouble leaves an advisory problem its severity by the table alone: the core hurries the stops of a node with a critical one.
+func (f finding) trouble(subject string) cluster.Trouble {
+	row := problem.Of(f.kind)
+	t := problem.Trouble{Kind: f.kind, Subject: subject, Text: f.text, Critical: row.Severity == problem.Critical && !row.Is(problem.Advisory)}
+	return cluster.Trouble(t.Quote(": ", f.names).Advise(problem.AfterSemicolon, f.remedy))
 }

@@ -1,0 +1,63 @@
+package evidence
+
+import (
+	"os"
+	"os/exec"
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/internal/fsdamage"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/internal/sickfs"
+	"example.org/classicha.git/internal/testkit"
+)
+
+// mounted returns a Host for an empty mount point, and a function that runs a script with that in $0 and an image in $1.
+func mounted(t *testing.T) (h *Host, dir string, sh func(script string)) {
+	dir, image := sickfs.Tmpfs(t, t.TempDir()).Dir+"/data", t.TempDir()+"/image"
+	must(t, os.Mkdir(dir, 0o755))
+	h = New(proof.Plan{Enabled: true, Groups: []proof.Group{{Mounts: []catalog.FS{{Dir: dir}}}}}, nil, nil, (*exec.Cmd).Start)
+	h.ShutdownNotes = t.TempDir() + "/notes"
+	return h, dir, func(script string) {
+		t.Helper()
+		if out, err := exec.Command("sh", "-ec", script, dir, image).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v: %s", script, err, out)
+		}
+	}
+}
+
+func TestErrorsOfExt4LastUntilItsRepair(t *testing.T) {
+	testkit.NeedPrograms(t, "debugfs")
+	h, dir, sh := mounted(t)
+	want := func(damaged bool, stopped string) {
+		t.Helper()
+		_, got := h.Excuse(t.Context(), 0)
+		if s := h.space(t.Context(), dir); (s.Errors > 0) != damaged || got != stopped {
+			t.Fatalf("got %+v, and %q must be mounted again", s, got)
+		}
+	}
+	const mount, unmount = `mount -o loop "$1" "$0";`, `umount "$0";`
+	sh(`mkfs.ext4 -q -e remount-ro "$1" 16M;` + mount + `echo text >"$0/report";` + unmount + `debugfs -w -R "clri report" "$1";` + mount)
+	defer sh(unmount)
+	want(false, "")
+	sh(`! cat "$0/report"`)
+	want(true, dir)
+	sh(unmount + mount)
+	want(true, "")
+	sh(unmount + `e2fsck -fy "$1" || e2fsck -fn "$1";` + mount)
+	want(false, "")
+}
+
+func TestShutdownOfXFSIsNoted(t *testing.T) {
+	testkit.NeedPrograms(t, "mkfs.xfs", "xfs_io")
+	h, dir, sh := mounted(t)
+	sh(`truncate -s 300M "$1"; mkfs.xfs -q "$1"; mount -o loop "$1" "$0"`)
+	defer sh(`umount "$0"`)
+	if s := h.space(t.Context(), dir); s.Outcome != proof.Measured || fsdamage.Noted(h.ShutdownNotes, dir) {
+		t.Fatalf("a healthy one gives %+v", s)
+	}
+	sh(`xfs_io -x -c shutdown "$0"`)
+	if _, stopped := h.Excuse(t.Context(), 0); stopped != dir || !fsdamage.Noted(h.ShutdownNotes, dir) {
+		t.Errorf("%q must be mounted again", stopped)
+	}
+}

@@ -1,0 +1,131 @@
+package evidence
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"runtime/debug"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/agents/hbservice"
+	"example.org/classicha.git/heartbeatd/internal/audit"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/internal/writes"
+	"example.org/classicha.git/internal/proc"
+)
+
+// This file looks at the processes of a group, from a child process: /proc waits for a process that hangs in a page fault,
+// and the settings of a service may be on its mirror.
+
+const (
+	observerName = "ha-observer"
+	observeLimit = 20 * time.Second
+)
+
+// request is the argument of that child. It has one of its two questions.
+type request struct {
+	Files   *writes.Query
+	Ports   *hbservice.TLSQuery
+	ConfDir string
+}
+
+func runObserver(argument string) {
+	_ = os.WriteFile("/proc/self/comm", []byte(observerName), 0)
+	debug.SetGCPercent(800) // It lives only for a moment.
+	var r request
+	err := json.Unmarshal([]byte(argument), &r)
+	ctx, out := context.Background(), json.NewEncoder(os.Stdout)
+	switch {
+	case r.Files != nil:
+		err = out.Encode(writes.Observe(ctx, *r.Files))
+	case r.Ports != nil:
+		err = out.Encode(hbservice.Certificates(ctx, audit.System("", r.ConfDir, nil), *r.Ports))
+	}
+	if err != nil {
+		syscall.Exit(1)
+	}
+	syscall.Exit(0)
+}
+
+// observe runs the child, and returns its CPU time. busy keeps children that cannot be killed from piling up.
+func (h *Host) observe(ctx context.Context, busy *atomic.Bool, r request, answer any) (time.Duration, error) {
+	argument, err := json.Marshal(r)
+	if err != nil {
+		return 0, err
+	}
+	if busy.Swap(true) {
+		return 0, errors.New("the last attempt has not ended")
+	}
+	done := make(chan proc.Result, 1)
+	go func() { // Nobody waits for this goroutine, because its process may never end.
+		result := proc.Run(ctx, proc.Command{
+			Path: "/proc/self/exe", Args: []string{string(argument)}, Dir: "/", MaxOutput: 4 << 20, Timeout: observeLimit, AbandonAfter: proc.Never,
+			Start: func(cmd *exec.Cmd) error {
+				cmd.Args[0] = observerName
+				return h.start(cmd)
+			},
+		})
+		busy.Store(false)
+		done <- result
+	}()
+	select {
+	case result := <-done:
+		if err := result.Failure(); err != nil {
+			return 0, err
+		}
+		return result.State.UserTime() + result.State.SystemTime(), json.Unmarshal([]byte(result.Stdout), answer)
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	case <-time.After(observeLimit + time.Second):
+		return 0, proc.ErrTimeout
+	}
+}
+
+func (h *Host) writers(ctx context.Context, group int) ([]writes.Service, error) {
+	ctx, cancel := context.WithTimeout(ctx, systemdLimit)
+	defer cancel()
+	return h.units.Writers(ctx, h.groups[group])
+}
+
+func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
+	list, err := h.writers(ctx, group)
+	if err != nil {
+		return proof.Data{Error: "systemd does not answer"}
+	}
+	var usage []writes.Usage
+	query := writes.Query{Services: list, Mirrored: h.plan.Moving, Exclude: h.plan.Exclude}
+	if d.Cost, err = h.observe(ctx, &h.observers[group].files, request{Files: &query}, &usage); err != nil {
+		return proof.Data{Error: err.Error()}
+	}
+	for _, u := range usage {
+		s := proof.ServiceData{Name: u.Service, Running: u.Running, OnMirror: u.OnMirror}
+		for _, f := range u.Local {
+			s.Local = append(s.Local, proof.LocalFile(f))
+		}
+		d.Services = append(d.Services, s)
+	}
+	return d
+}
+
+func (h *Host) certificates(ctx context.Context, group int) proof.Certificates {
+	list, err := h.writers(ctx, group)
+	query := hbservice.TLSQuery{Services: list, VIPs: h.plan.Groups[group].VIPs, URLs: h.URLs[group], Exclude: h.plan.Exclude}
+	for _, l := range h.listeners(ctx, group).List { // These include the ports of containers.
+		if !l.UDP {
+			query.Others = append(query.Others, l.At)
+		}
+	}
+	var found hbservice.Presented
+	if err == nil {
+		_, err = h.observe(ctx, &h.observers[group].ports, request{Ports: &query, ConfDir: h.ConfDir}, &found)
+	}
+	c := proof.Certificates{Partly: err != nil || found.Partly}
+	for _, cert := range found.List {
+		c.List = append(c.List, proof.Certificate(cert))
+	}
+	return c
+}

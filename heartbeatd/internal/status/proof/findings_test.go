@@ -1,0 +1,179 @@
+package proof_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
+)
+
+const day = 24 * time.Hour
+
+func writing(onMirror bool, files ...proof.LocalFile) proof.Data {
+	return proof.Data{Services: []proof.ServiceData{{Name: "wiki", Running: true, OnMirror: onMirror, Local: files}}}
+}
+
+var (
+	certain = proof.LocalFile{Path: "/var/lib/wiki/wiki.db", Dir: "/var/lib/wiki", Certain: true}
+	suspect = proof.LocalFile{Path: "/opt/wiki/pages", Dir: "/opt/wiki"}
+)
+
+func (p *pair) presents(age, left time.Duration) {
+	p.certificates = proof.Certificates{List: []proof.Certificate{{Port: 5432, Name: "db", From: p.now.Add(-age), Until: p.now.Add(left)}}}
+}
+
+func (p *pair) proof(node int, name string) cluster.ProofView {
+	for _, made := range p.nodes[node].view.Groups[0].Proofs {
+		if made.Name == name {
+			return made
+		}
+	}
+	return cluster.ProofView{}
+}
+
+// faults are the findings that came with 0.6.0.
+var faults = []struct {
+	severity, text, fails string
+	inject                func(*pair)
+}{
+	{health.Warning, "/var/lib/wiki (/var/lib/wiki/wiki.db)", proof.Storage, func(p *pair) { p.data = writing(true, certain) }},
+	{health.Warning, "writes nothing to its mirror", proof.Storage, func(p *pair) { p.data = writing(false, suspect) }},
+	{health.Warning, "needs fsck: ext4 has recorded 2 errors", "", func(p *pair) { p.space = proof.Space{Outcome: proof.Measured, Available: gib, Errors: 2} }},
+	{health.Warning, "hb move db0", proof.Reachable, func(p *pair) { p.routes = map[string]proof.Routes{"b": proof.IPv4} }},
+	{health.Warning, "no default route for IPv6", proof.Reachable, func(p *pair) { p.routes = map[string]proof.Routes{"a": proof.IPv4, "b": proof.IPv4 | proof.IPv6} }},
+	{health.Warning, "on port 5432 expires on", "", func(p *pair) { p.presents(82*day, 8*day) }},
+	{health.Critical, "has expired on", "", func(p *pair) { p.presents(day, -time.Second) }},
+	{health.Critical, "is valid only from", "", func(p *pair) { p.presents(-day, 2*day) }},
+}
+
+func TestFindingsAppearAndEndWithTheirCause(t *testing.T) {
+	for _, c := range faults {
+		t.Run(c.text, func(t *testing.T) {
+			p := newPair(proof.Plan{Enabled: true}, 1)
+			healthy := *p
+			c.inject(p)
+			p.run(45)
+			p.want(t, c.severity, c.text)
+			if got := p.proof(1, c.fails); c.fails != "" && got.State != proof.Failed {
+				t.Errorf("the standby shows the proof %+v", got)
+			}
+			for _, trouble := range p.nodes[0].Troubles() {
+				if trouble.Critical {
+					t.Errorf("%s would change how the core stops a group", trouble.Kind)
+				}
+			}
+			p.data, p.space, p.routes, p.certificates = writing(true), healthy.space, nil, healthy.certificates
+			p.run(65)
+			p.want(t, health.OK, "")
+		})
+	}
+}
+
+func TestFindingsWaitForTheEndOfAnUpgrade(t *testing.T) {
+	for _, c := range faults {
+		for older := range 2 { // The active node has been upgraded first or last.
+			p := newPair(proof.Plan{Enabled: true}, 1)
+			p.nodes[0].VerbNoted, p.nodes[1].VerbNoted, p.older[1-older] = true, true, true
+			if older == 0 {
+				c.inject(p)
+			}
+			p.run(5)
+			during := p.run(60)
+			c.inject(p)
+			p.older[1-older] = false
+			if after := p.run(3700); during != health.OK || after != health.OK {
+				t.Errorf("%s: the status was %s beside an older node, and %s before the end of the verb", c.text, during, after)
+			}
+			p.nodes[0].VerbNoted, p.nodes[1].VerbNoted = false, false
+			p.run(45)
+			p.want(t, c.severity, c.text)
+		}
+	}
+}
+
+func TestOnlyCertainDataStopsASwitchover(t *testing.T) {
+	for file, refuses := range map[proof.LocalFile]bool{certain: true, suspect: false} {
+		p := newPair(proof.Plan{Enabled: true}, 1)
+		p.data = writing(false, file)
+		p.run(45)
+		v := &p.nodes[1].view
+		if why := proof.Unmirrored(v, v.Groups[0]); strings.Contains(why, file.Dir) != refuses {
+			t.Errorf("%s: the reason is %q", file.Path, why)
+		}
+		if got := p.proof(1, proof.Failover); (got.State == proof.Failed) != refuses {
+			t.Errorf("%s: the proof is %+v", file.Path, got)
+		}
+	}
+}
+
+func TestDoubtfulFilesStayOK(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	p.run(5)
+	for i := range 30 { // Each is open for a short time.
+		p.data = writing(false, proof.LocalFile{Path: "/opt/wiki/upload" + strings.Repeat("x", i)})
+		if got := p.run(10); got != health.OK {
+			t.Fatalf("short uses are %s", got)
+		}
+	}
+	p.data = writing(true, suspect)
+	p.run(40)
+	p.data = writing(false, suspect)
+	if got := p.run(120); got != health.OK || p.proof(1, proof.Storage).Data != proof.SomeLocal {
+		t.Errorf("a service that has used its mirror is %s, with %+v", got, p.proof(1, proof.Storage))
+	}
+}
+
+func TestUnmirroredDataOutlastsAFailureOfItsService(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	p.data = writing(false, certain)
+	p.run(5)
+	p.data, p.check = proof.Data{Services: []proof.ServiceData{{Name: "wiki"}}}, cluster.CheckFailed
+	p.run(60)
+	p.want(t, health.Warning, certain.Path)
+}
+
+func TestCostlyProbesAreRare(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	p.data.Cost = time.Second
+	p.presents(80*day, 10*day)
+	p.run(5)
+	if got := p.run(3500); got != health.OK || p.runs[proof.OfData] > 3505/200+1 || p.runs[proof.OfCertificates] != 1 {
+		t.Errorf("the status is %s after %v runs", got, p.runs)
+	}
+}
+
+func TestCertificateIsFetchedAgainAfterARestartAndAtItsEnd(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	sockets := listening("0.0.0.0:5432")
+	sockets.Stamp = 1
+	p.listeners = sockets
+	p.run(5)
+	p.presents(0, 1000*time.Second)
+	sockets.Stamp = 2
+	p.listeners = sockets
+	if got := p.run(895); got != health.OK {
+		t.Errorf("before its last tenth, the status is %s", got)
+	}
+	p.run(10)
+	p.want(t, health.Warning, "expires on")
+	p.run(100)
+	p.want(t, health.Critical, "has expired")
+}
+
+func TestNetworkWithoutARouterAndExclusions(t *testing.T) {
+	for _, c := range []struct {
+		exclude string
+		routes  map[string]proof.Routes
+		errors  int
+	}{{"", nil, 0}, {"route", map[string]proof.Routes{"b": proof.IPv4}, 0}, {"fsck:/data", nil, 1}} {
+		p := newPair(proof.Plan{Enabled: true, Exclude: []string{c.exclude}}, 1)
+		p.routes, p.space = c.routes, proof.Space{Outcome: proof.Measured, Available: gib, Errors: c.errors}
+		p.run(5)
+		if got := p.run(60); got != health.OK {
+			t.Errorf("%+v: the status is %s", c, got)
+		}
+	}
+}
