@@ -144,6 +144,9 @@ func (n *simNode) answer(a Ask) {
 			if w.except(exceptions{checkPassed: s.moves[m.Group] > 0}) {
 				s.moves[m.Group] = 0
 			}
+			if w.Now()%time.Minute < 8*time.Second {
+				ev.Answer, ev.Reason = monitor.NotReady, "it is recovering"
+			}
 		}
 		n.event(ev)
 	})

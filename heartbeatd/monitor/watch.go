@@ -135,7 +135,7 @@ func (w *Watch) Answer(now time.Time, a Answer, reason string) (failure bool) {
 		}
 		w.State, w.bad, w.upBy, w.Warning = Well, 0, time.Time{}, ""
 		if a == NotReady { // The next check follows soon, because it ends the outage.
-			w.State, w.Warning = Recovering, cmp.Or(reason, "the check reports a recovery")
+			w.State, w.Warning, w.next = Recovering, cmp.Or(reason, "the check reports a recovery"), now.Add(askAgain)
 			return false
 		}
 		if a == Degraded {

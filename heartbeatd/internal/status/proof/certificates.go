@@ -41,7 +41,7 @@ func (c Certificates) judge(t *Tracker, p *Probe) (f finding) {
 			continue
 		}
 		if f.kind == "" || kind == KindExpired && f.kind != kind || kind == f.kind && at.Before(first) {
-			first, f = at, finding{kind: kind, names: cert.Name, text: fmt.Sprintf("the TLS certificate that group %s presents on port %d %s %s UTC",
+			first, f = at, finding{kind: kind, names: "it is issued to " + cert.Name, text: fmt.Sprintf("the TLS certificate that group %s presents on port %d %s %s UTC",
 				t.groups[p.Group].Label(), cert.Port, when, at.UTC().Format("2006-01-02 15:04"))}
 		}
 	}
