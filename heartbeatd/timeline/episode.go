@@ -110,7 +110,7 @@ type builder struct {
 
 	failed *Episode // The last episode has ended with a failed start, so its outage goes on.
 
-	recoveries []*recovery
+	comebacks []*comeback
 }
 
 // pending is a step that still runs, and the process that does it.
@@ -218,6 +218,7 @@ func (e *Episode) isCommand() bool {
 
 func (b *builder) read(r Record) {
 	b.finish(r)
+	b.endStarts(r)
 	text := r.Text
 	switch {
 	case dead.MatchString(text):
@@ -313,7 +314,7 @@ func (b *builder) step(r Record) {
 	if s.Op == "stop" {
 		b.lost(r.At, false)
 	}
-	b.supersedeRecoveries(s)
+	b.followStep(e, s)
 	e.Steps = append(e.Steps, s)
 	b.last[r.Node] = pending{len(e.Steps) - 1, r.Process}
 }

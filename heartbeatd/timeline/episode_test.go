@@ -7,16 +7,20 @@ import (
 	"time"
 )
 
-// lastEpisode reads lines "SECOND NODE TEXT".
 func lastEpisode(lines ...string) *Episode {
+	all := episodes(lines...)
+	return all[len(all)-1]
+}
+
+// episodes reads lines "SECOND NODE TEXT".
+func episodes(lines ...string) []*Episode {
 	var records []Record
 	for _, line := range lines {
 		f := strings.SplitN(line, " ", 3)
 		second, _ := strconv.ParseInt(f[0], 10, 64)
 		records = append(records, Record{At: time.Unix(second, 0), Node: f[1], Text: f[2]})
 	}
-	all := Episodes(records)
-	return all[len(all)-1]
+	return Episodes(records)
 }
 
 func TestOutageIncludesAFailedStartOnTheStandby(t *testing.T) {

@@ -7,73 +7,99 @@ import (
 	"time"
 )
 
-// This file extends an outage to the end of a recovery, which can come long after the last script and after other episodes.
+// This file extends an outage to the end of a long start, and of the recovery that follows it. Other episodes can begin
+// meanwhile: a fenced peer is often back before a database is.
 
 var (
 	recovering = regexp.MustCompile(`^(\S+)(?: of group \S+)? is recovering, and accepts no clients: `)
 	recovered  = regexp.MustCompile(`^(\S+)(?: of group \S+)? accepts clients again$`)
 )
 
-// recovery is a time in which a service that has been started refuses its clients.
-type recovery struct {
+// comeback is the way of a resource from its start, or from a crash that it handles itself, until it serves.
+type comeback struct {
 	episode        *Episode
 	node, resource string
-	gone           time.Time // The outage began then.
-	ended          time.Time
-	superseded     bool // The service was stopped or started again before the end.
+	gone           time.Time // The outage began then. It is zero if there was none.
+	started        time.Time // The start has ended then.
+	recovers       bool
+	recovered      time.Time
+	superseded     bool // The resource has been stopped or started again.
 }
 
-func (c *recovery) lasts() bool { return c.ended.IsZero() && !c.superseded }
+// scriptOf returns Step.Resource for a word of haresources.
+func scriptOf(word string) string {
+	script, _, _ := strings.Cut(word, "::")
+	return strings.TrimSuffix(script, ".service")
+}
 
-func (b *builder) lastingRecovery(node, resource string) *recovery {
-	i := slices.IndexFunc(b.recoveries, func(c *recovery) bool { return c.lasts() && c.node == node && c.resource == resource })
-	if i < 0 {
-		return nil
+func (b *builder) openComeback(node, resource string) *comeback {
+	for _, c := range slices.Backward(b.comebacks) {
+		if c.node == node && c.resource == scriptOf(resource) && !c.superseded && c.recovered.IsZero() {
+			return c
+		}
 	}
-	return b.recoveries[i]
+	return nil
+}
+
+func (b *builder) followStep(e *Episode, s Step) {
+	b.comebacks = slices.DeleteFunc(b.comebacks, func(c *comeback) bool {
+		c.superseded = c.superseded || c.resource == s.Resource
+		return c.superseded && !c.recovers
+	})
+	if s.Op == "start" {
+		b.comebacks = append(b.comebacks, &comeback{episode: e, node: s.Node, resource: s.Resource, gone: b.gone})
+	}
+}
+
+// endStarts takes each line. Only one that reports an end extends an outage, because a start may also die with its node.
+func (b *builder) endStarts(r Record) {
+	reported := ended.MatchString(r.Text)
+	if !reported && !running.MatchString(r.Text) && !starting.MatchString(r.Text) {
+		return
+	}
+	for _, c := range b.comebacks {
+		if c.node != r.Node || !c.started.IsZero() {
+			continue
+		}
+		if c.started = r.At; reported && c.episode != b.now && c.episode.Ended && !c.gone.IsZero() {
+			c.episode.Away = max(c.episode.Away, r.At.Sub(c.gone))
+		}
+	}
 }
 
 func (b *builder) beginRecovery(r Record, resource string) {
-	if b.lastingRecovery(r.Node, resource) != nil { // A reloaded daemon logs it again.
+	c := b.openComeback(r.Node, resource)
+	if c != nil && (c.recovers || c.started.IsZero() || r.At.Sub(c.started) <= together) { // A reloaded daemon logs it again.
+		if c.recovers = true; c.gone.IsZero() {
+			c.gone = r.At
+		}
 		return
 	}
+	b.close()
 	e := b.open(r, together)
-	if e.Cause == "" && len(e.Steps) == 0 {
-		e.Cause = resource + " on " + r.Node + " has stopped accepting clients"
-	}
-	b.lost(r.At, true)
-	b.recoveries = append(b.recoveries, &recovery{episode: e, node: r.Node, resource: resource, gone: b.gone})
+	e.Cause, e.Since = resource+" on "+r.Node+" has stopped accepting clients", true
+	b.comebacks = append(b.comebacks, &comeback{episode: e, node: r.Node, resource: scriptOf(resource), gone: r.At, started: r.At, recovers: true})
 }
 
 func (b *builder) endRecovery(r Record, resource string) {
-	if c := b.lastingRecovery(r.Node, resource); c != nil {
-		c.ended = r.At
-	}
-}
-
-func (b *builder) supersedeRecoveries(s Step) {
-	for _, c := range b.recoveries {
-		script, _, _ := strings.Cut(c.resource, "::")
-		if c.lasts() && strings.TrimSuffix(script, ".service") == s.Resource {
-			c.superseded = true
-		}
+	if c := b.openComeback(r.Node, resource); c != nil && c.recovers {
+		c.recovered = r.At
 	}
 }
 
 // applyRecoveries corrects the episodes when all lines have been read.
 func (b *builder) applyRecoveries() {
-	for _, c := range b.recoveries {
-		e, away := c.episode, c.ended.Sub(c.gone)
-		if c.ended.IsZero() {
-			e.Ended = false
-			e.Notes = append(e.Notes, c.node+": "+c.resource+" was recovering, and has not been seen to accept clients")
-			continue
+	for _, c := range b.comebacks {
+		e, away := c.episode, c.recovered.Sub(c.gone)
+		switch note := c.node + ": " + c.resource + " was recovering"; {
+		case !c.recovers:
+		case c.recovered.IsZero():
+			e.Ended, e.Notes = false, append(e.Notes, note+", and has not been seen to accept clients")
+		case len(e.Steps) == 0: // Print shows an outage beside the last step.
+			e.Lost, e.Ended, e.Away, e.Notes = true, true, away, append(e.Notes, note+" for "+Seconds(away))
+		default:
+			e.Lost, e.Ended, e.Away = true, true, max(e.Away, away)
+			e.Notes = append(e.Notes, note+" until "+c.recovered.Format(time.TimeOnly))
 		}
-		e.Lost, e.Away = true, max(e.Away, away)
-		note := c.node + ": " + c.resource + " was recovering until " + c.ended.Format(time.TimeOnly)
-		if len(e.Steps) == 0 { // Print shows the outage beside the last step.
-			e.Ended, note = true, note+", for "+Seconds(away)
-		}
-		e.Notes = append(e.Notes, note)
 	}
 }

@@ -26,3 +26,13 @@ func TestOutageLastsUntilTheEndOfARecovery(t *testing.T) {
 		t.Error("the record would drop the lines")
 	}
 }
+
+func TestReturnOfThePeerDoesNotEndAnOutage(t *testing.T) {
+	lines := []string{"0 b node a: is dead", "1 b Running /etc/init.d/db  start", "5 b Heartbeat restart on node a", "61 b /etc/init.d/db  start done. RC=0",
+		"62 b db is recovering, and accepts no clients: x", "100 b db accepts clients again"}
+	for n, want := range map[int]time.Duration{4: 61 * time.Second, 6: 100 * time.Second} {
+		if all := episodes(lines[:n]...); len(all) != 2 || all[0].Away != want {
+			t.Errorf("%d lines give %d episodes, the first with an outage of %v, want %v", n, len(all), all[0].Away, want)
+		}
+	}
+}
