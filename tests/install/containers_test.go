@@ -92,11 +92,13 @@ END
 		[]string{"the project name myapp is already used", "Running OK"}},
 }
 
+const dockerPackages = "docker.io docker-cli docker-compose"
+
 // TestRecipeDocker follows containers.md with the changes that its section about Docker asks for.
 func TestRecipeDocker(t *testing.T) {
 	needRecipes(t)
 	needSystemd(t)
-	docker := strings.NewReplacer("podman podman-compose aardvark-dns", "docker.io docker-compose", "podman", "docker")
+	docker := strings.NewReplacer("podman podman-compose aardvark-dns", machines.ForRelease(dockerPackages), "podman", "docker")
 	blocks := readParts(t, containerParts...)
 	for _, b := range blocks {
 		for i, line := range b.Lines {
@@ -112,7 +114,7 @@ func TestRecipeDocker(t *testing.T) {
 func TestRecipeEngines(t *testing.T) {
 	needRecipes(t)
 	needSystemd(t)
-	image := freshImage(t, "podman", "podman-compose", "aardvark-dns", "docker.io", "docker-compose", "busybox-static", "iptables")
+	image := freshImage(t, strings.Fields(machines.ForRelease(dockerPackages+" podman podman-compose aardvark-dns busybox-static iptables nftables"))...)
 	dockerTool := "docker-compose"
 	if plugin := os.Getenv("INSTALL_COMPOSE"); plugin != "" {
 		if err := machines.RunOnHost("install", "-D", plugin, image.Path("/usr/libexec/docker/cli-plugins/docker-compose")); err != nil {

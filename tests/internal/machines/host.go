@@ -59,7 +59,7 @@ func hostHas(name string) bool {
 func FenceAgents() string { return ForRelease("fence-agents-ipmilan") }
 
 // debian12Names has the differences that the guides mention.
-var debian12Names = strings.NewReplacer("fence-agents-ipmilan", "fence-agents",
+var debian12Names = strings.NewReplacer("fence-agents-ipmilan", "fence-agents", " docker-cli", "",
 	"postgresql@17-", "postgresql@15-", "postgresql/17/", "postgresql/15/", "php8.4", "php8.2", "php/8.4/", "php/8.2/")
 
 // ForRelease adapts a text with the packages, units and paths of Debian 13 to the test system.
