@@ -8,14 +8,16 @@ import (
 )
 
 // podmanScript fits Podman to a host that may not let its guests raise resource limits or use cgroup controllers.
-// crun 1.8 always raises RLIMIT_MEMLOCK, so runc takes its place.
+// crun 1.8 always raises RLIMIT_MEMLOCK, so runc takes its place. aardvark-dns 1.14 needs a resolv.conf, as every
+// server has one; its line is the resolver's default.
 const podmanScript = `cat >/etc/containers/containers.conf <<END
 [containers]
 default_ulimits = ["nofile=1024:4096", "nproc=4096:4096"]
 pids_limit = 0
 [engine]
 runtime = "runc"
-END`
+END
+[ -e /etc/resolv.conf ] || echo nameserver 127.0.0.1 >/etc/resolv.conf`
 
 // download installs packages and their dependencies in the system. It uses the host's apt sources and package lists.
 func (s *System) download(names []string) {
