@@ -5,7 +5,7 @@ var (
 	findLarge  = Step{Text: "Delete or move files that are not needed, but never a database's own files. To find large ones, run on {node}", Command: "du -xah {subject} | sort -h | tail", On: "{node}"}
 	growMirror = Step{Text: "Or enlarge the disks of both nodes, and run", Command: "hb disk grow {group}"}
 	mirrorData = []Step{
-		{Text: "Stop the group, move that data onto the mirror, and set its new path on all nodes, as the runbook shows"},
+		{Text: "Move that data onto the mirror, as the runbook shows"},
 		{Text: `If that data need not fail over, add "proofs_exclude DIRECTORY" to haext.cf instead, and run`, Command: "hb apply"}}
 	renewCertificate = []Step{
 		{Text: "Renew the certificate on {node}, reload the service, and copy the files to the standby with", Command: "hb apply", On: "{node}"},
