@@ -22,9 +22,9 @@ type Units interface {
 
 // Settings are what the probes need besides the plan.
 type Settings struct {
-	ConfDir       string
-	ShutdownNotes string           // This is the directory of fsdamage.Note.
-	URLs          map[int][]string // The monitors of each group fetch these.
+	ConfDir, RunDir string
+	ShutdownNotes   string           // This is the directory of fsdamage.Note.
+	URLs            map[int][]string // The monitors of each group fetch these.
 }
 
 // Host is this node. Its methods may be called from any goroutine.

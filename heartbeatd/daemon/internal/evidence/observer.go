@@ -113,7 +113,7 @@ func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
 
 func (h *Host) certificates(ctx context.Context, group int) proof.Certificates {
 	list, err := h.writers(ctx, group)
-	query := hbservice.TLSQuery{Services: list, VIPs: h.plan.Groups[group].VIPs, URLs: h.URLs[group], Exclude: h.plan.Exclude}
+	query := hbservice.TLSQuery{Services: list, VIPs: h.plan.Groups[group].VIPs, URLs: h.URLs[group], Exclude: h.plan.Exclude, RunDir: h.RunDir}
 	for _, l := range h.listeners(ctx, group).List { // These include the ports of containers.
 		if !l.UDP {
 			query.Others = append(query.Others, l.At)

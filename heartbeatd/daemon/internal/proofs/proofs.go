@@ -32,8 +32,8 @@ type Deps struct {
 	Ending  func() bool // The core takes no more events.
 	Changed func()      // The status must be published again.
 
-	ConfDir, StateDir string
-	VerbNoted         func() bool
+	ConfDir, StateDir, RunDir string
+	VerbNoted                 func() bool
 }
 
 // Prober belongs to the main loop.
@@ -63,7 +63,7 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 		plan.AddGroup(specs, func(r int) bool { return monitored(g, r) })
 	}
 	s.host, s.tracker = evidence.New(plan, groups, runner, start), proof.Tracker{Plan: plan}
-	s.host.Settings = evidence.Settings{ConfDir: s.ConfDir, ShutdownNotes: filepath.Join(s.StateDir, fsdamage.NotesDir), URLs: map[int][]string{}}
+	s.host.Settings = evidence.Settings{ConfDir: s.ConfDir, RunDir: s.RunDir, ShutdownNotes: filepath.Join(s.StateDir, fsdamage.NotesDir), URLs: map[int][]string{}}
 	for _, m := range s.Conf.Monitors {
 		if m.Check.Kind == monitor.HTTP {
 			s.host.URLs[m.Group] = append(s.host.URLs[m.Group], m.Check.Target)

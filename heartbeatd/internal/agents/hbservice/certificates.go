@@ -43,6 +43,7 @@ type TLSQuery struct {
 	VIPs     []netip.Addr
 	URLs     []string // Its monitors fetch these.
 	Exclude  []string // These are the words of proofs_exclude.
+	RunDir   string   // The checks keep their memos here.
 }
 
 // Certificate is one that a port has presented.
@@ -80,15 +81,11 @@ func Certificates(ctx context.Context, host *audit.Host, q TLSQuery) (found Pres
 			own, _ := sockets.Inodes(pid) // The process may have ended.
 			maps.Copy(inodes, own)
 		}
-		var in audit.Instance
-		if word := q.Services[i].Word; word != "" {
-			in = host.Instance(word)
-		}
 		listeners := sockets.TCP(inodes)
-		all = append(all, q.handshakes(host, in, listeners)...)
+		all = append(all, q.handshakes(host, q.Services[i].Word, listeners)...)
 		others = slices.DeleteFunc(others, func(at netip.AddrPort) bool { return slices.Contains(listeners, at) })
 	}
-	all = append(all, q.handshakes(host, audit.Instance{}, others)...)
+	all = append(all, q.handshakes(host, "", others)...)
 	for _, h := range all[:min(len(all), maxHandshakes)] {
 		chain, err := h.run(ctx)
 		found.Partly = found.Partly || len(chain) == 0 && !isRefusalOfTLS(err)
@@ -120,17 +117,21 @@ func isRefusalOfTLS(err error) bool {
 	return errors.Is(err, errNoTLS) || plain || op != nil && op.Op == "remote error"
 }
 
-// handshakes returns those for the listeners of one service. in.Row is nil if it is not a stock service.
-func (q TLSQuery) handshakes(host *audit.Host, in audit.Instance, listeners []netip.AddrPort) (list []handshake) {
+// handshakes returns those for the listeners of one service. word is empty if it is not a stock service.
+func (q TLSQuery) handshakes(host *audit.Host, word string, listeners []netip.AddrPort) (list []handshake) {
+	var in audit.Instance
+	if word != "" {
+		in = host.Instance(word)
+	}
 	settings, kind, conf := audit.TLSSettings{}, "", &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS10} //nolint:gosec // Only the dates are read.
 	if in.Row != nil {
 		settings, kind, conf = in.TLS(), in.Row.Name, tlsConfig(in)
 	}
 	listeners = slices.DeleteFunc(slices.Clone(listeners), func(at netip.AddrPort) bool {
-		return slices.ContainsFunc(q.Exclude, func(word string) bool { return strings.TrimPrefix(word, "tls:") == fmt.Sprint(at.Port()) })
+		return slices.ContainsFunc(q.Exclude, func(w string) bool { return strings.TrimPrefix(w, "tls:") == fmt.Sprint(at.Port()) })
 	})
 	if kind == "mariadb" {
-		return mysqlHandshake(host, in, listeners, conf)
+		return mysqlHandshake(host, in, listeners, conf, memoOf(q.RunDir, word)+loginMemo)
 	}
 	for _, at := range q.addresses(listeners) {
 		h := handshake{Endpoint: sockets.Endpoint{Network: "tcp", Address: at.String()}, port: at.Port()}
@@ -245,44 +246,4 @@ func startIMAPTLS(c io.ReadWriter) error {
 func leaveIMAP(c io.ReadWriter) error {
 	_, _ = io.WriteString(c, "b LOGOUT\r\n")
 	return drain(c)
-}
-
-// mysqlHandshake uses a socket on which a connection without a login cannot block the host. It presents the same certificate
-// as the ports.
-func mysqlHandshake(host *audit.Host, in audit.Instance, listeners []netip.AddrPort, conf *tls.Config) []handshake {
-	pid, _ := mainPID(host, in)
-	list, _ := sockets.Endpoints(pid) // A server that does not run has none.
-	if list = exemptForMySQL(list); len(list) == 0 || len(listeners) == 0 || countsConnections(readProcess(pid).read("maps")) {
-		return nil
-	}
-	isMariaDB := false
-	before := func(c io.ReadWriter) error {
-		greeting, err := readMySQLGreeting(c)
-		if err != nil {
-			return err
-		}
-		if isMariaDB = strings.Contains(greeting, "MariaDB"); !offersMySQLTLS(greeting) {
-			if isMariaDB {
-				_, _ = offerUnknownPlugin(c)
-			}
-			return errNoTLS
-		}
-		_, err = io.WriteString(c, mysqlPacket(1, mysqlLoginHead(mysqlTLS)))
-		return err
-	}
-	after := func(c io.ReadWriter) (err error) { // It leaves as greetMySQL does.
-		if isMariaDB {
-			_, err = mysqlExchange(c, mysqlPacket(2, mysqlLoginHead(mysqlTLS)+unknownPluginLogin))
-		}
-		return err
-	}
-	port := slices.MinFunc(listeners, func(a, b netip.AddrPort) int { return cmp.Compare(a.Port(), b.Port()) }).Port()
-	return []handshake{{list[0], port, conf, before, after}}
-}
-
-// offersMySQLTLS reads the capabilities, which follow the version, the connection ID, eight bytes of the challenge and a filler.
-func offersMySQLTLS(greeting string) bool {
-	const secondByte = 4 + 8 + 1 + 1
-	_, rest, _ := strings.Cut(greeting, "\x00")
-	return len(rest) > secondByte && rest[secondByte]&mysqlTLS != 0
 }

@@ -28,9 +28,16 @@ const quietTime = 5 * time.Minute
 // busyTime is how long a check waits before it looks for signs of load. It is shorter than the timeout of the monitor.
 const busyTime = 6 * time.Second
 
+// memoOf returns the file in which the checks of a resource leave a note for the next one. Further memos add a suffix.
+func memoOf(runDir, word string) string {
+	return filepath.Join(runDir, "hb_service."+url.PathEscape(word))
+}
+
+const loginMemo = ".login"
+
 // check returns a result, and the rest of a sentence about the service.
 func check(ctx context.Context, host *audit.Host, word, runDir string, busyAfter time.Duration) (int, string) {
-	memo, all := filepath.Join(runDir, "hb_service."+url.PathEscape(word)), sync.OnceValue(processes)
+	memo, all := memoOf(runDir, word), sync.OnceValue(processes)
 	if row := services.Find(word); row != nil && row.Instances {
 		host = rememberUnits(*host, memo+".units", mainProcesses(all(), row.Process))
 	}
@@ -61,7 +68,7 @@ func check(ctx context.Context, host *audit.Host, word, runDir string, busyAfter
 	}
 	p := protocols[in.Row.Name]
 	if in.Row.Name == "mariadb" {
-		if p.dialogs, list, err = harmlessForMySQL(readProcess(pid), list, memo+".login"); err != nil {
+		if p.dialogs, list, err = harmlessForMySQL(readProcess(pid), list, memo+loginMemo); err != nil {
 			return degraded, err.Error()
 		}
 	}
@@ -76,7 +83,7 @@ func check(ctx context.Context, host *audit.Host, word, runDir string, busyAfter
 	}
 	if err == nil && in.Row.Name == "redis" {
 		values, _ := in.Settings()
-		answer.talk = askRedisState(pid, values["requirepass"], memo+".login")
+		answer.talk = askRedisState(pid, values["requirepass"], memo+loginMemo)
 		if state := answer.run(first, tlsConfig(in)); isAnswer(state) {
 			return exitCode(state), state.Error()
 		}

@@ -56,8 +56,12 @@ func exemptForMySQL(list []sockets.Endpoint) []sockets.Endpoint {
 	})
 }
 
-func countsConnections(libraries string) bool {
-	return strings.Contains(libraries, "connection_control.so")
+// mayLogIn reports whether root can be identified by the socket and has not been refused, and whether the server counts a
+// connection without a login as a failed one.
+func mayLogIn(server process, at sockets.Endpoint, memoFile string) (may, counts bool) {
+	libraries, pause := server.read("maps"), readMemo[loginPause](memoFile)
+	knowsPeer := at.Network == "unix" && (strings.Contains(libraries, "/mariadbd") || strings.Contains(libraries, "/auth_socket.so"))
+	return knowsPeer && (pause.PID != server.pid || uptime() > pause.Until), strings.Contains(libraries, "connection_control.so")
 }
 
 // harmlessForMySQL chooses the dialog and the sockets with which a check does not look like an attempt to guess a password.
@@ -65,11 +69,9 @@ func harmlessForMySQL(server process, list []sockets.Endpoint, memoFile string) 
 	if list = exemptForMySQL(list); len(list) == 0 {
 		return nil, nil, warningError("runs, but is not asked, because its Unix socket is gone and each check would count towards max_connect_errors")
 	}
-	libraries, pause := server.read("maps"), readMemo[loginPause](memoFile)
-	counts := countsConnections(libraries)
-	knowsPeer := list[0].Network == "unix" && (strings.Contains(libraries, "/mariadbd") || strings.Contains(libraries, "/auth_socket.so"))
+	logsIn, counts := mayLogIn(server, list[0], memoFile)
 	switch {
-	case knowsPeer && (pause.PID != server.pid || uptime() > pause.Until):
+	case logsIn:
 	case counts:
 		return nil, nil, errCounted
 	default:
@@ -79,7 +81,7 @@ func harmlessForMySQL(server process, list []sockets.Endpoint, memoFile string) 
 		if _, err := readMySQLGreeting(c); err != nil {
 			return err
 		}
-		err := loginMySQL(c)
+		err := loginMySQL(c, plainMySQL)
 		switch {
 		case errors.Is(err, errRefused):
 			writeMemo(memoFile, loginPause{server.pid, math.MaxInt64})
@@ -108,28 +110,31 @@ func readMySQLGreeting(c io.ReadWriter) (string, error) {
 	return greeting, err
 }
 
-// offerUnknownPlugin answers the greeting as root. The server then admits root by its socket, or asks for another plugin.
-func offerUnknownPlugin(c io.ReadWriter) (string, error) {
-	return mysqlExchange(c, mysqlPacket(1, mysqlLoginHead(0)+unknownPluginLogin))
+// mysqlStream is what differs in a login after a change to TLS.
+type mysqlStream struct {
+	sequence     byte // This is the number of the client's first packet.
+	capabilities byte // These are added to the second byte.
 }
 
-const (
-	unknownPluginLogin = "root\x00\x00hb_service\x00"
-	mysqlTLS           = 0x08 // This is CLIENT_SSL in the second byte of the capabilities.
-)
+var plainMySQL, secureMySQL = mysqlStream{sequence: 1}, mysqlStream{sequence: 2, capabilities: 0x08}
 
-// mysqlLoginHead has the capabilities LONG_PASSWORD, PROTOCOL_41, SECURE_CONNECTION and PLUGIN_AUTH, and more in their second byte.
-func mysqlLoginHead(more byte) string {
+// loginHead has the capabilities LONG_PASSWORD, PROTOCOL_41, SECURE_CONNECTION and PLUGIN_AUTH.
+func (s mysqlStream) loginHead() string {
 	const maxPacket, utf8 = "\x00\x00\x01\x00", "\x21"
-	return string([]byte{0x01, 0x82 | more, 0x08, 0x00}) + maxPacket + utf8 + zeros(23)
+	return string([]byte{0x01, 0x82 | s.capabilities, 0x08, 0x00}) + maxPacket + utf8 + zeros(23)
+}
+
+// offerUnknownPlugin answers the greeting as root. The server then admits root by its socket, or asks for another plugin.
+func offerUnknownPlugin(c io.ReadWriter, s mysqlStream) (string, error) {
+	return mysqlExchange(c, mysqlPacket(s.sequence, s.loginHead()+"root\x00\x00hb_service\x00"))
 }
 
 // loginMySQL works if root is identified by the Unix socket, as the packages set it up. MariaDB asks for a password first.
 // It skips a reply that is too short to be one, and does not take it for a wrong password.
-func loginMySQL(c io.ReadWriter) error {
-	answer, err := offerUnknownPlugin(c)
+func loginMySQL(c io.ReadWriter, s mysqlStream) error {
+	answer, err := offerUnknownPlugin(c, s)
 	if err == nil && answer[0] == mysqlSwitch {
-		answer, err = mysqlExchange(c, mysqlPacket(3, "\x00"))
+		answer, err = mysqlExchange(c, mysqlPacket(s.sequence+2, "\x00"))
 	}
 	const tooManyConnections, quit = "\xff\x10\x04", "\x01"
 	switch {
@@ -167,7 +172,7 @@ func askMySQLForRoom(c io.ReadWriter) (warning error) {
 func greetMySQL(c io.ReadWriter) error {
 	greeting, err := readMySQLGreeting(c)
 	if err == nil && strings.Contains(greeting, "MariaDB") {
-		_, err = offerUnknownPlugin(c)
+		_, err = offerUnknownPlugin(c, plainMySQL)
 	}
 	return err
 }

@@ -72,7 +72,7 @@ func FuzzLogins(f *testing.F) {
 			t.Error("a login succeeds without ReadyForQuery")
 		}
 		_, _ = queryPostgres(canned(text), "postgres", "shop", allDatabases)
-		_ = loginMySQL(canned(text))
+		_ = loginMySQL(canned(text), plainMySQL)
 		parseHBA(text).trusts("postgres")
 		parseHBA(text).rejectsNetwork()
 	})
