@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"example.org/classicha.git/internal/proc"
+
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 const ocfForm = "write OCF::PROVIDER:AGENT::INSTANCE, as in OCF::heartbeat:nginx::web"
@@ -59,7 +61,7 @@ func (r *Runner) AgentProblem(g Group, i int) (problem, remedy string) {
 	spec, a := res.Spec(), r.agentOf(res)
 	names := spec.Agent + spec.Instance
 	switch {
-	case res.Script != "OCF":
+	case res.Script != catalog.OCF:
 		return "", ""
 	case spec.Instance == "" || a.name == "" || strings.Contains(names, "/") || strings.Contains(names, ".."):
 		return res.Word + " does not name a valid agent and instance", ocfForm

@@ -30,6 +30,7 @@ const (
 	IPv6addr  = "IPv6addr"
 	DRBDDisk  = "drbddisk"
 	Compose   = "Compose"
+	OCF       = "OCF"
 	WakeOnLan = "WakeOnLan"
 
 	VirtualMachine = "VirtualMachine"
