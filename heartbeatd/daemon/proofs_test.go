@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/internal/writes"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
@@ -56,3 +57,5 @@ func TestACheckThatAnotherProgramAnswersDoesNotPass(t *testing.T) {
 		w.finish()
 	}
 }
+
+func (failedUnit) Writers(context.Context, resource.Group) ([]writes.Service, error) { return nil, nil }

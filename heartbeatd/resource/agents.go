@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/internal/proc"
-
 	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/internal/proc"
 )
 
 const ocfForm = "write OCF::PROVIDER:AGENT::INSTANCE, as in OCF::heartbeat:nginx::web"
