@@ -37,7 +37,8 @@ func (a *audit) excluded() []string {
 }
 
 // withObserved adds the directories of the service's open data files to those that are known. A file that is not certain
-// counts if the service writes nothing to a mirror, or if a setup has nothing else to go by.
+// counts if the service writes nothing to a mirror, or if a setup has nothing else to go by. The host has no directory
+// for a file in the layer of a container, so only the status reports that.
 func (a *audit) withObserved(s service, known []location) []location {
 	u, list := a.usage(s), slices.Clone(known)
 	mirrored := u.OnMirror || slices.ContainsFunc(u.Local, func(f writes.File) bool { return a.resolve(f.Path).on != nil })
@@ -47,7 +48,7 @@ func (a *audit) withObserved(s service, known []location) []location {
 	}
 	for _, f := range u.Local {
 		covers := func(l location) bool { return within(f.Path, a.resolve(l.dir).path) }
-		if !f.Certain && !guesses || slices.ContainsFunc(list, covers) {
+		if f.InImage || !f.Certain && !guesses || slices.ContainsFunc(list, covers) {
 			continue
 		}
 		l := location{dir: f.Dir, source: "it writes there now", optional: !f.Certain}

@@ -119,10 +119,16 @@ func below(name, dir string) (rest string, inside bool) {
 	return strings.CutPrefix(name+"/", strings.TrimSuffix(dir, "/")+"/")
 }
 
+// isLayer reports whether m is the root of a container. The host's path to that changes with each start.
+func (s *storage) isLayer(m *mounts.Mount) bool {
+	root := mounts.Holding(s.own, "/")
+	return m.FSType == "overlay" && m.Mountpoint == "/" && root != nil && !sameDevice(m, root)
+}
+
 // hostPath returns this process's name for a file that another one reaches through m, or "".
 func (s *storage) hostPath(m *mounts.Mount, name string) string {
 	rest, inside := below(name, m.Mountpoint)
-	if !inside {
+	if !inside || s.isLayer(m) {
 		return ""
 	}
 	inDevice := path.Join(m.Root, rest)

@@ -52,6 +52,7 @@ type File struct {
 	Path    string // This is the host's name for it, if the host has one.
 	Dir     string // This directory holds it and the related files.
 	Certain bool   // It belongs to a known database, or lies in a StateDirectory=. Any other may be of no value.
+	InImage bool   // It is in the writable layer of a container, and has the container's name for it.
 }
 
 // maxFiles bounds Usage.Local. Further files of a directory are left out first.
@@ -116,7 +117,7 @@ func (o *observation) run(processes []process) {
 	began := startOf(processes)
 	for _, h := range o.homes { // A file may be open only for a moment.
 		if name := o.storage.changedFile(h.host, began); name != "" {
-			o.add(File{name, h.host, true})
+			o.add(File{Path: name, Dir: h.host, Certain: true})
 		}
 	}
 	o.usage.Local = abridge(o.usage.Local)
@@ -142,7 +143,7 @@ func (o *observation) judge(v *view, f openFile, database bool) {
 		return
 	}
 	name := cmp.Or(o.storage.hostPath(m, f.name), f.name)
-	found := File{name, dirOf(name), database && f.randomAccess}
+	found := File{Path: name, Dir: dirOf(name), Certain: database && f.randomAccess, InImage: o.storage.isLayer(m)}
 	scratch := isScratch(f.name) || isScratch(name)
 	for _, h := range o.homes {
 		dir := cmp.Or(h.host, h.seen)

@@ -113,6 +113,7 @@ func TestWhereAServiceWrites(t *testing.T) {
 		{"in memory", "app", "mkdir ram; mount -t tmpfs t ram; exec 3<>ram/db", "", ""},
 		{"a volume on the mirror", "app", "mkdir data; mount --bind mirror data; exec 3<>data/db", "", ""},
 		{"a volume on the local disk", "app", "mkdir volume; mount --bind volume mirror; exec 3<>mirror/db", "", "/srv/volume/db"},
+		{"the layer of a container", "app", "mkdir upper work root; mount -t overlay -o lowerdir=/usr,upperdir=upper,workdir=work o root; cd root; mkdir data old; exec 3<>data/db; pivot_root . old", "", "/data/db"},
 		{"hidden by the mirror", "app", "mkdir data; exec 3<>data/db; mount --bind mirror data", "", "/srv/data/db"},
 		{"a state directory", "app", "mkdir state; exec 3<>mirror/db 4<>state/db", "/srv/state", "/srv/state/db!"},
 		{"open for a moment", "app", "mkdir -p state/a; sleep 0.05; echo x >state/a/page", "/srv/state", "/srv/state/a/page!"},

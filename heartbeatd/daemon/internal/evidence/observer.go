@@ -104,7 +104,7 @@ func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
 	for _, u := range usage {
 		s := proof.ServiceData{Name: u.Service, Running: u.Running, OnMirror: u.OnMirror}
 		for _, f := range u.Local {
-			s.Local = append(s.Local, proof.LocalFile(f))
+			s.Local = append(s.Local, proof.LocalFile{Path: f.Path, Dir: f.Dir, Certain: f.Certain})
 		}
 		d.Services = append(d.Services, s)
 	}

@@ -4,6 +4,7 @@ package proofs
 
 import (
 	"context"
+	"net/url"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -65,8 +66,8 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 	s.host, s.tracker = evidence.New(plan, groups, runner, start), proof.Tracker{Plan: plan}
 	s.host.Settings = evidence.Settings{ConfDir: s.ConfDir, RunDir: s.RunDir, ShutdownNotes: filepath.Join(s.StateDir, fsdamage.NotesDir), URLs: map[int][]string{}}
 	for _, m := range s.Conf.Monitors {
-		if m.Check.Kind == monitor.HTTP {
-			s.host.URLs[m.Group] = append(s.host.URLs[m.Group], m.Check.Target)
+		if u, err := url.Parse(m.Check.Target); err == nil && m.Check.Kind == monitor.HTTP { // The rest may have secrets.
+			s.host.URLs[m.Group] = append(s.host.URLs[m.Group], u.Scheme+"://"+u.Host)
 		}
 	}
 	if node := s.Conf.HA.Node; plan.Enabled {

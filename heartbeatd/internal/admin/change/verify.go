@@ -75,6 +75,10 @@ type verdict struct {
 func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waiting string, err error) {
 	for _, p := range problems {
 		key := problemKey(p)
+		recovers := func(o cluster.Problem) bool { return o.Kind == cluster.KindRecovering && o.Subject == p.Subject }
+		if problem.Of(p.Kind).Is(problem.Outage) && slices.ContainsFunc(problems, recovers) { // Taking the change back would begin the recovery again.
+			p.Severity = health.Busy
+		}
 		switch known := slices.Contains(j.Known, key); {
 		case slices.Contains(j.Options.Expected, p.Kind), problem.Of(p.Kind).Is(problem.Advisory), p.Kind == stopnote.Kind: // A verb has left that note itself.
 			continue
