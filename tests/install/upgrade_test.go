@@ -102,7 +102,7 @@ func (u *upgradePair) install(node, block string, debs []string) {
 	noError(u.t, machines.RunOnHost(append([]string{"install", "-D", "-t", u.Machine(node).Path(dir)}, debs...)...))
 	const pids = "systemctl show -p MainPID heartbeat drbdd 'postgresql@*'"
 	before := u.expect(node, pids, 0, "")
-	u.expect(node, "set -e; cd "+dir+"\n"+strings.Join(commands(u.t, block), "\n"), 0, "2 "+block+"d")
+	u.expect(node, "set -e; cd "+dir+"\n"+strings.Join(commands(u.t, block), "\n"), 0, `(Unpacking (drbdd|heartbeatd) \S+ over .*){2}`)
 	u.expect(node, pids, 0, "^"+before+"$")
 	u.checkService()
 }
