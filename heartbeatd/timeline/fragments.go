@@ -18,6 +18,7 @@ func Fragments() []string {
 		"this node is cut off", "rain detected", " is to leave", "Giving up resources", "the witness lets", "nothing is taken over",
 		"Heartbeat restart triggered", " was run by hand",
 		" must fail over", "the witness has given its vote", "no failover from ",
+		"accepts no clients", "accepts clients again",
 		"NetworkFailure )", "Timeout )", "BrokenPipe )", "ProtocolError )", " Failed )",
 	}
 }

@@ -21,6 +21,7 @@ func TestFragmentsFindEveryLineThatMatters(t *testing.T) {
 		"foreign resources acquired", "all HA resource release completed", "local HA resource acquisition completed",
 		"mach_down takeover complete.", "b was last heard 3s ago", "Heartbeat restart on node b",
 		"Heartbeat restart triggered.", "ResourceManager givegroup web was run by hand", "x of group y has failed: z",
+		"x of group y is recovering, and accepts no clients: z", "x of group y accepts clients again",
 	}
 	for _, text := range texts {
 		if PartOf(text) == Idle {

@@ -15,6 +15,16 @@ var (
 	recovered  = regexp.MustCompile(`^(\S+)(?: of group \S+)? accepts clients again$`)
 )
 
+// firstCheck is how soon after a start its recovery is logged. A later one is an outage of its own.
+const firstCheck = 8 * time.Second
+
+func (e *Episode) lastEnd() time.Time {
+	if len(e.Steps) == 0 {
+		return e.At
+	}
+	return e.Steps[len(e.Steps)-1].end()
+}
+
 // comeback is the way of a resource from its start, or from a crash that it handles itself, until it serves.
 type comeback struct {
 	episode        *Episode
@@ -69,7 +79,7 @@ func (b *builder) endStarts(r Record) {
 
 func (b *builder) beginRecovery(r Record, resource string) {
 	c := b.openComeback(r.Node, resource)
-	if c != nil && (c.recovers || c.started.IsZero() || r.At.Sub(c.started) <= together) { // A reloaded daemon logs it again.
+	if c != nil && (c.recovers || c.started.IsZero() || r.At.Sub(c.started) <= firstCheck || r.At.Sub(c.episode.lastEnd()) <= firstCheck) { // A reloaded daemon logs it again.
 		if c.recovers = true; c.gone.IsZero() {
 			c.gone = r.At
 		}

@@ -16,6 +16,7 @@ func TestOutageLastsUntilTheEndOfARecovery(t *testing.T) {
 		{append(failover, "200 b db of group g "+ends), 199 * time.Second},
 		{append(failover, "90 b db of group g "+begins, "200 b db of group g "+ends), 199 * time.Second},
 		{failover, 0},
+		{append(failover[:3:3], "3 b db start done. RC=0", "20 b db "+begins, "25 b db "+ends), 5 * time.Second},
 		{[]string{"100 a db " + begins, "107 a db " + ends}, 7 * time.Second},
 	} {
 		if e := lastEpisode(c.lines...); e.Ended != (c.away > 0) || e.Ended && e.Away != c.away || !strings.Contains(strings.Join(e.Notes, ""), "recovering") {
