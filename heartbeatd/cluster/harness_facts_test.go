@@ -79,6 +79,11 @@ func (m *machine) actionFact(action cluster.Action) (fact, bool) {
 		return fact{words: []string{"log", a.Level.String()}, text: a.Text}, true
 	case cluster.Run:
 		fields := map[string]string{"from": strconv.Itoa(a.From)}
+		var longest time.Duration
+		for _, limit := range a.KillAfter {
+			longest = max(longest, limit)
+		}
+		fields["kill_seconds"] = strconv.Itoa(int(longest.Seconds()))
 		return fact{words: []string{"job", a.Kind.String(), strings.Join(m.keys(a.Groups), ",")}, fields: fields}, true
 	case cluster.Fence:
 		return fact{words: []string{"fence", a.Node}}, true

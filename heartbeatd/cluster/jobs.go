@@ -81,7 +81,7 @@ func (n *Node) runJob(j *groups.Job) {
 		run.More = j.Failover && n.groups.Independent() && slices.ContainsFunc(n.groups.Jobs.Queue, func(q *groups.Job) bool { return q.Failover })
 		run.Keep = n.recovery.MayRunInPart(j.Groups)
 	}
-	run.KillAfter = n.recovery.KillTimes(j, run.Kill)
+	run.KillAfter = n.recovery.KillTimes(j, run.Kill, n.services.HasFailedMount)
 	n.do(run)
 }
 

@@ -229,7 +229,7 @@ func (n *Notifier) compareService(s *Snapshot, i int) {
 		is = givenUp
 	case service.Failing:
 		is = max(is, recovering)
-	case service.State == monitor.Well:
+	case service.State == monitor.Well && !n.awaitsAnotherCheck(s, i):
 		is = healthy
 	}
 	if n.services[i] = is; is == was {
@@ -243,6 +243,18 @@ func (n *Notifier) compareService(s *Snapshot, i int) {
 		a.Reason = fmt.Sprintf("%s has failed on %s: %s%s", model.OfGroup(a.Resource, group.Label()), a.Node, service.Reason, outlook(service.State, m.Action))
 	}
 	n.Raise(s, a)
+}
+
+// awaitsAnotherCheck reports whether another monitor of the same resource has not passed yet. A unit runs long before its
+// server accepts clients.
+func (n *Notifier) awaitsAnotherCheck(s *Snapshot, i int) bool {
+	for o, m := range n.Monitors {
+		state := s.Services[o].State
+		if m.Group == n.Monitors[i].Group && m.Resource == n.Monitors[i].Resource && (state == monitor.Starting || state == monitor.Recovering) {
+			return true
+		}
+	}
+	return false
 }
 
 // outlook says what happens next to a service that has failed.

@@ -47,6 +47,13 @@ func (s *Supervisor) promoter(g int, name string) (index int, found bool) {
 	return index, index >= 0
 }
 
+// HasFailedMount reports whether a file system of group g has failed its monitor.
+func (s *Supervisor) HasFailedMount(g int) bool {
+	return slices.ContainsFunc(s.groups[g].monitors, func(i int) bool {
+		return s.services[i].failing && catalog.DescribeWord(s.Groups[g].Resources[s.Monitors[i].Resource]).Kind == catalog.Mount
+	})
+}
+
 // failByLostDevice makes a single failed check of monitor i a failure if a device that it depends on is lost, and reports
 // whether it did. Neither the grace time nor more checks would bring the device back.
 func (s *Supervisor) failByLostDevice(i int) bool {

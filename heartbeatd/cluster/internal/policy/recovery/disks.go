@@ -65,15 +65,16 @@ func (rr *Rules) evacuateGroup(g int, why string) {
 	rr.policy.SwitchOver(g, rr.roster.Other())
 }
 
-// KillTimes returns Run.KillAfter. No check runs during a stop, so an evacuation must bound the stop of a service that
-// has not failed yet. That service gets twice the time. A guest has its own shutdown timeout.
-func (rr *Rules) KillTimes(j *groups.Job, failed []int) map[int]time.Duration {
+// KillTimes returns Run.KillAfter. No check runs during a stop, so a job that follows a failure of the storage must
+// bound the stop of a service that has not failed yet. That service gets twice the time. A guest has its own shutdown timeout.
+func (rr *Rules) KillTimes(j *groups.Job, failed []int, hasFailedMount func(g int) bool) map[int]time.Duration {
 	times := map[int]time.Duration{}
 	for i, m := range rr.cfg.Monitors {
-		evacuates := j.Kind == model.Release && rr.clock.Now.Before(rr.groups.Here[m.Group].Evacuation.Retry.At) && slices.Contains(j.Groups, m.Group)
+		evacuates := j.Kind == model.Release && rr.clock.Now.Before(rr.groups.Here[m.Group].Evacuation.Retry.At)
+		cannotSave := (evacuates || hasFailedMount(m.Group)) && slices.Contains(j.Groups, m.Group)
 		if slices.Contains(failed, i) {
 			times[i] = m.Kill
-		} else if evacuates && !catalog.DescribeWord(rr.cfg.Groups[m.Group].Resources[m.Resource]).Has(catalog.Guest) {
+		} else if cannotSave && !catalog.DescribeWord(rr.cfg.Groups[m.Group].Resources[m.Resource]).Has(catalog.Guest) {
 			times[i] = 2 * m.Kill
 		}
 	}
