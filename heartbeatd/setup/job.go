@@ -28,6 +28,7 @@ func (a *Answers) Job() *storage.Job {
 			j.Services = append(j.Services, storage.Service{Word: word, OnMirror: a.Disk != "" && i < len(a.Services)})
 		}
 	}
+	j.Provided = slices.Clone(a.Local)
 	for _, word := range a.Services {
 		j.Provided = append(j.Provided, a.layout(word).Config...)
 		if dir := catalog.DescribeWord(word).FS.Dir; dir != "" {

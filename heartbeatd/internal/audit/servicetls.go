@@ -140,7 +140,7 @@ func (a *audit) checkCertificates(s service, now time.Time) {
 			when = "has expired on"
 		}
 		if now.After(services.RenewalDue(c.NotBefore, c.NotAfter)) && !needs.Within(c.file, a.excluded()...) {
-			a.add(config.Warn, s.Pos, "renew it, reload the service, and run hb apply",
+			a.add(config.Warn, s.Pos, `renew it, reload the service, and run hb apply; if no client verifies it, add "proofs_exclude `+c.file+`" to haext.cf`,
 				"the TLS certificate of %s in %s on %s %s %s", s.name(), c.file, a.Name, when, c.NotAfter.UTC().Format(time.DateOnly))
 		}
 	}

@@ -41,6 +41,7 @@ func (a agent) checkData(ctx context.Context, started []step) bool {
 			return event{Kind: skipped, Text: err.Error()}
 		}
 		for i, u := range writes.Observe(ctx, q) {
+			u.Local = append(writes.Linked(q, u.Databases), u.Local...)
 			f, found := u.Stranded()
 			if found && !f.Certain {
 				found = a.job.OwnerData == proof.AllMirrored && staysOpen(ctx, q, i, f)

@@ -89,6 +89,11 @@ func IsDatabase(process, resource string) bool {
 	})
 }
 
+// IsPostgres reports whether a process has the name of PostgreSQL's server.
+func IsPostgres(process string) bool {
+	return slices.Contains(strings.Split(Find("postgresql").Process, "|"), process)
+}
+
 // Recovery has regular expressions for the command lines of the processes that match Service.Process.
 type Recovery struct {
 	Workers string // The I/O of these processes is progress. That of others may come from rejected clients.

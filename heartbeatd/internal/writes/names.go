@@ -13,10 +13,16 @@ var scratch = regexp.MustCompile(`(?i)` +
 	`^/(run|var/run|var/lib/nginx|var/lib/libvirt/qemu/(ram|domain-[^/]*))/|` +
 	`(^|/)([^/]*[._-])?(logs?|caches?|te?mp|locks?|sessions)/|` +
 	`(^|[/._-])(log|err|out|trace|pid|lo?ck|lockfile|te?mp|cache|sw[op])([._-][0-9][^/]*)?$|` +
+	`(^|[/._-])logs?\.(txt|csv|jsonl?)$|cache\.(t?db|sqlite3?)(-[a-z]+)?$|` +
 	`(^|/)(#sql|ibtmp|temp-|tmp[._-]|\.?lock[._-]|sess_)[^/]*$|~$`)
 
 // isScratch takes an absolute path, or one that is relative to a data directory.
-func isScratch(name string) bool { return scratch.MatchString(name) }
+func isScratch(name string) bool {
+	return scratch.MatchString(name) || containerState.MatchString(name) && !strings.Contains(name, "/volumes/")
+}
+
+// containerState matches the files of the container engines. Apart from the volumes, each node has its own.
+var containerState = regexp.MustCompile(`^/var/lib/(docker|containerd|containers)/|/\.local/share/containers/`)
 
 // serviceDir matches the directories that a service has for itself.
 var serviceDir = regexp.MustCompile(`^/var/(lib/private|lib|spool)/[^/]+`)

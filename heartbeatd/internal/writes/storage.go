@@ -122,7 +122,7 @@ func below(name, dir string) (rest string, inside bool) {
 // isLayer reports whether m is the root of a container. The host's path to that changes with each start.
 func (s *storage) isLayer(m *mounts.Mount) bool {
 	root := mounts.Holding(s.own, "/")
-	return m.FSType == "overlay" && m.Mountpoint == "/" && root != nil && !sameDevice(m, root)
+	return m != nil && m.FSType == "overlay" && m.Mountpoint == "/" && root != nil && !sameDevice(m, root)
 }
 
 // hostPath returns this process's name for a file that another one reaches through m, or "".
@@ -183,14 +183,18 @@ func (s *storage) changedFile(root string, since time.Time) string {
 			case slices.ContainsFunc(s.own, func(m *mounts.Mount) bool { return m.Mountpoint == name }):
 			case e.IsDir() && !isScratch(relative+"/"):
 				dirs = append(dirs, name)
-			case e.Type().IsRegular() && !isScratch(relative):
-				if info, err := e.Info(); err == nil && info.Size() > 0 && !info.ModTime().Before(since) && !info.ModTime().After(time.Now()) {
-					return name
-				}
+			case e.Type().IsRegular() && !isScratch(relative) && changedSince(name, since):
+				return name
 			}
 		}
 	}
 	return ""
+}
+
+// changedSince ignores a time in the future, which a restored file may have.
+func changedSince(file string, since time.Time) bool {
+	info, err := os.Lstat(file)
+	return err == nil && info.Size() > 0 && !info.ModTime().Before(since) && !info.ModTime().After(time.Now())
 }
 
 func firstEntries(dir string, n int) []fs.DirEntry {

@@ -4,7 +4,7 @@
 //	Service --> its processes --> the files that they have open or mapped for writing --> Usage
 //
 // The files come from /proc, and their file systems from the mount tables, so the mount namespace of a process does not
-// matter. Only a file on a local disk is ever accessed: never one on a mirror, a network file system or FUSE. Reading
+// matter. Observe accesses only files on local disks: never one on a mirror, a network file system or FUSE. Reading
 // /proc can still wait for a process that hangs, so a daemon calls Observe in a child process.
 package writes
 
@@ -30,6 +30,7 @@ type Service struct {
 	Project string   // This file lists the IDs of its containers.
 
 	StateDirs []string // These are the absolute paths of StateDirectory= of its units.
+	Known     []File   // These were certain before. They still count after a close, until the service starts again.
 }
 
 // Query names the services of one group.
@@ -45,6 +46,8 @@ type Usage struct {
 	Running  bool
 	OnMirror bool   // It has a file open for writing on storage that moves.
 	Local    []File // These are its data files on this node's own disks, the certain ones first.
+
+	Databases []string // These data directories of PostgreSQL are on storage that moves. Linked takes them.
 }
 
 // File is a data file.
@@ -107,7 +110,7 @@ func (o *observation) run(processes []process) {
 	for _, p := range processes {
 		view, database := o.storage.viewOf(p), services.IsDatabase(p.name, o.Name)
 		if database {
-			o.addWorkingDir(view, p.link("cwd"))
+			o.addWorkingDir(view, p)
 		}
 		for _, f := range p.writtenFiles(func(name string) bool { return o.seen[view.id+name] }) {
 			o.seen[view.id+f.name] = true
@@ -120,17 +123,29 @@ func (o *observation) run(processes []process) {
 			o.add(File{Path: name, Dir: h.host, Certain: true})
 		}
 	}
+	for _, f := range o.Known {
+		if o.storage.resolve(f.Path) == f.Path && changedSince(f.Path, began) {
+			o.add(f)
+		}
+	}
 	o.usage.Local = abridge(o.usage.Local)
 }
 
 // addWorkingDir asks a database for its data directory: each of the known ones makes that its working directory.
-func (o *observation) addWorkingDir(v *view, dir string) {
+func (o *observation) addWorkingDir(v *view, p process) {
+	dir := p.link("cwd")
 	if !path.IsAbs(dir) || dir == "/" || slices.ContainsFunc(o.homes, func(h home) bool { return h.seen == dir }) {
 		return
 	}
 	h := home{seen: dir}
-	if m := v.holding(dir); o.storage.kindOf(m) == localDisk {
+	switch m := v.holding(dir); o.storage.kindOf(m) {
+	case localDisk:
 		h.host = o.storage.hostPath(m, dir)
+	case moving: // The links of a container mean nothing to the host.
+		if services.IsPostgres(p.name) && o.storage.hostPath(m, dir) == dir && !o.storage.isLayer(v.holding("/")) {
+			o.usage.Databases = append(o.usage.Databases, dir)
+		}
+	case other:
 	}
 	o.homes = append(o.homes, h)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"example.org/classicha.git/internal/sickfs"
 	"example.org/classicha.git/internal/testkit"
@@ -151,16 +152,39 @@ func TestOtherServicesAndAFrozenMirrorDoNotMatter(t *testing.T) {
 	}
 }
 
+func TestDataThatIsNoLongerOpen(t *testing.T) {
+	disks(t)
+	s := start(t, "postgres", "mkdir ts mirror/own mirror/pg_tblspc; cd mirror; ln -s /srv/ts pg_tblspc/1; ln -s ../own pg_tblspc/2; sleep 0.05; echo x >/srv/table")
+	q := Query{Services: []Service{s}, Mirrored: []string{"/srv/mirror"}}
+	u := Observe(t.Context(), q)[0]
+	if got := fmt.Sprint(u.Local, Linked(q, u.Databases)); got != "[] [{/srv/mirror/pg_tblspc/1 /srv/ts true false}]" {
+		t.Errorf("the files and the links are %s", got)
+	}
+	if got := Linked(Query{Mirrored: q.Mirrored, Exclude: []string{"/srv/ts"}}, u.Databases); got != nil {
+		t.Errorf("an exclusion leaves %v", got)
+	}
+	s.Known = []File{{Path: "/srv/table", Dir: "/srv", Certain: true}}
+	if got := stranded(t, s); got != "/srv/table!" {
+		t.Errorf("a file that was seen before gives %q", got)
+	}
+	must(t, os.Chtimes("/srv/table", time.Time{}, time.Now().Add(-time.Hour)))
+	if got := stranded(t, s); got != "" {
+		t.Errorf("a file from before the start gives %q", got)
+	}
+}
+
 func TestNames(t *testing.T) {
 	for name := range strings.FieldsSeq(`/var/log/mysql/x /var/cache/samba/gencache.tdb /run/app/state /tmp/x /var/tmp/x /srv/app/logs/out.json /srv/app/access_log
 		/srv/app/error.log.1 /srv/app/app.pid /srv/db/LOCK /srv/db/pgsql_tmp/pgsql_tmp1.0 /fast/#sql-temptable-1.MAI /fast/ibtmp1 /home/app/.cache/x
-		/var/lib/php/sessions/sess_1 /var/lib/nginx/proxy/1/00/01 /srv/db/galera.cache temp-12.rdb postmaster.pid`) {
+		/var/lib/php/sessions/sess_1 /var/lib/nginx/proxy/1/00/01 /srv/db/galera.cache temp-12.rdb postmaster.pid
+		/srv/app/error-log.txt /srv/app/app.log.json /srv/app/thumbcache.db-wal /var/lib/containers/storage/db.sql`) {
 		if !isScratch(name) {
 			t.Errorf("%s counts as data", name)
 		}
 	}
 	for name := range strings.FieldsSeq(`/srv/blog/posts.db /srv/catalog/items /srv/app/blog /srv/app/login.db /srv/templates/a /srv/app/block /srv/clock/x
-		/srv/app/checkout ib_logfile0 appendonlydir/appendonly.aof.1.incr.aof dump.rdb /srv/app/temperature.rrd`) {
+		/srv/app/checkout ib_logfile0 appendonlydir/appendonly.aof.1.incr.aof dump.rdb /srv/app/temperature.rrd /srv/app/catalog.json
+		/var/lib/containers/storage/volumes/v/_data/db`) {
 		if isScratch(name) {
 			t.Errorf("%s counts as no data", name)
 		}

@@ -4,7 +4,6 @@ package evidence
 import (
 	"context"
 	"os/exec"
-	"sync/atomic"
 
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/heartbeatd/internal/tickle"
@@ -38,13 +37,13 @@ type Host struct {
 	mounts map[string]*mount
 	owners []ownerCache // by group
 
-	observers []struct{ files, ports atomic.Bool } // by group
+	observers []observer // by group
 }
 
 // New returns the Host for the groups of a plan. start is exec.Cmd.Start or a wrapper of it.
 func New(plan proof.Plan, groups []resource.Group, units Units, start func(*exec.Cmd) error) *Host {
 	h := &Host{plan: plan, groups: groups, units: units, start: start, mounts: map[string]*mount{}, owners: make([]ownerCache, len(groups))}
-	h.observers = make([]struct{ files, ports atomic.Bool }, len(groups))
+	h.observers = make([]observer, len(groups))
 	for _, g := range plan.Groups {
 		for _, fs := range g.Mounts {
 			h.mounts[fs.Dir] = &mount{children: map[string]*child{}}

@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"runtime/debug"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -26,9 +28,21 @@ const (
 	observeLimit = 20 * time.Second
 )
 
-// request is the argument of that child. It has one of its two questions.
+// observer belongs to one group. Its flags are set while a child runs.
+type observer struct {
+	files, links, ports atomic.Bool
+
+	mu   sync.Mutex
+	last []observed // by service
+}
+
+// observed is what the last observation has found on local disks.
+type observed struct{ certain, linked []writes.File }
+
+// request is the argument of that child. It has Files or Ports.
 type request struct {
 	Files   *writes.Query
+	Links   []string // With these, the question is that of writes.Linked.
 	Ports   *hbservice.TLSQuery
 	ConfDir string
 }
@@ -40,6 +54,8 @@ func runObserver(argument string) {
 	err := json.Unmarshal([]byte(argument), &r)
 	ctx, out := context.Background(), json.NewEncoder(os.Stdout)
 	switch {
+	case r.Files != nil && r.Links != nil:
+		err = out.Encode(writes.Linked(*r.Files, r.Links))
 	case r.Files != nil:
 		err = out.Encode(writes.Observe(ctx, *r.Files))
 	case r.Ports != nil:
@@ -96,14 +112,31 @@ func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
 	if err != nil {
 		return proof.Data{Error: "systemd does not answer"}
 	}
+	o := &h.observers[group]
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.last) != len(list) {
+		o.last = make([]observed, len(list))
+	}
+	for i := range list {
+		list[i].Known = o.last[i].certain
+	}
 	var usage []writes.Usage
 	query := writes.Query{Services: list, Mirrored: h.plan.Moving, Exclude: h.plan.Exclude}
-	if d.Cost, err = h.observe(ctx, &h.observers[group].files, request{Files: &query}, &usage); err != nil {
+	if d.Cost, err = h.observe(ctx, &o.files, request{Files: &query}, &usage); err != nil {
 		return proof.Data{Error: err.Error()}
 	}
-	for _, u := range usage {
+	for i, u := range usage {
+		last := &o.last[i]
+		last.certain = slices.DeleteFunc(slices.Clone(u.Local), func(f writes.File) bool { return !f.Certain || f.InImage })
+		var linked []writes.File
+		if len(u.Databases) == 0 {
+			last.linked = nil
+		} else if cost, err := h.observe(ctx, &o.links, request{Files: &query, Links: u.Databases}, &linked); err == nil { // A hung mirror changes no link.
+			last.linked, d.Cost = linked, d.Cost+cost
+		}
 		s := proof.ServiceData{Name: u.Service, Running: u.Running, OnMirror: u.OnMirror}
-		for _, f := range u.Local {
+		for _, f := range slices.Concat(last.linked, u.Local) {
 			s.Local = append(s.Local, proof.LocalFile{Path: f.Path, Dir: f.Dir, Certain: f.Certain})
 		}
 		d.Services = append(d.Services, s)

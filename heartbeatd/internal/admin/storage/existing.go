@@ -44,6 +44,11 @@ func Provided(conf *config.Config) (paths []string) {
 	for _, w := range conf.Ext.Same {
 		paths = append(paths, w.Text)
 	}
+	for _, word := range conf.Ext.ProofsExclude { // The daemon does not ask for these either.
+		if strings.HasPrefix(word, "/") {
+			paths = append(paths, word)
+		}
+	}
 	for _, g := range conf.Resources.Groups {
 		for _, r := range g.Resources {
 			if dir := r.Spec().FS.Dir; dir != "" {

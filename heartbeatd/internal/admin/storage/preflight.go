@@ -269,7 +269,7 @@ func (p *preflight) mountPoints(n int) {
 	}
 	for _, obstacle := range p.Facts[n].Data.Obstacles {
 		p.refuse(n, obstacle,
-			"the mount point must be a plain directory; put the data into one and remove any entry for it from /etc/fstab, or name another directory")
+			"the mount point must be a plain directory; put the data into one and remove any entry for it from /etc/fstab, or name another directory, such as the target of a link")
 	}
 }
 

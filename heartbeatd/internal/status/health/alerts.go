@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 )
 
 // Events of alerts about the verdict. A problem of a mirror has its kind as the event if its rule says so.
@@ -138,11 +139,17 @@ func (e *episode) due() time.Time {
 	return e.since.Add(warningAfter)
 }
 
+// worseKinds has the problems that end by becoming another one.
+var worseKinds = map[string]string{proof.KindExpiring: proof.KindExpired, proof.KindMaybeUnmirrored: proof.KindUnmirrored}
+
 // knownOver reports whether there is evidence that a problem, which the verdict no longer has, is over. The problems of a
 // node also vanish when it dies, and a lost connection is followed by a resync.
 func knownOver(p cluster.Problem, v cluster.View) bool {
 	if isMirror(p) && p.Severity != Critical {
 		return mirrorHealthy(p.Subject, v)
+	}
+	if slices.ContainsFunc(Of(v).Problems, func(o cluster.Problem) bool { return o.Kind == worseKinds[p.Kind] && o.Subject == p.Subject }) {
+		return false
 	}
 	if p.Kind == cluster.KindLinkDead {
 		p.Node = p.Subject

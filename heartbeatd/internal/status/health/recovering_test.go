@@ -37,3 +37,20 @@ func TestOutageStaysOpenWhileAServiceRecovers(t *testing.T) {
 		t.Errorf("the alerts after the recovery are %q", got)
 	}
 }
+
+func TestExpiryOfACertificateResolvesNothing(t *testing.T) {
+	var alerter Alerter
+	now, events := healthy().Now, ""
+	for _, kind := range []string{"certificate_expiring", "certificate_invalid"} {
+		v := with(cluster.Trouble{Node: healthy().Node, Kind: kind, Subject: "web", Text: kind})
+		for range 30 {
+			now = now.Add(time.Second)
+			for _, a := range alerter.Step(now, v) {
+				events += a.Severity + " "
+			}
+		}
+	}
+	if events != "WARNING CRITICAL " {
+		t.Errorf("the alerts are %s", events)
+	}
+}

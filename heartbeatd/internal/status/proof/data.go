@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/needs"
 )
 
 // This file judges where the services of a group keep their data. A test of the mirror proves nothing if they do not use it.
@@ -63,6 +65,7 @@ func (d Data) judge(t *Tracker, p *Probe) (f finding) {
 	case d.Error != "":
 		return finding{kind: KindMissing, text: fmt.Sprintf("the files of group %s on %s cannot be listed: %s", t.groups[p.Group].Label(), t.node, d.Error), grace: startTime}
 	}
+	var dirs []string // The findings are about these.
 	known := m.suspects
 	m.place, m.suspects, m.blamed = cmp.Or(m.place, AllMirrored), map[string]time.Time{}, ""
 	for _, s := range d.Services {
@@ -75,12 +78,35 @@ func (d Data) judge(t *Tracker, p *Probe) (f finding) {
 				continue
 			}
 			m.suspects[file.Path] = cmp.Or(known[file.Path], t.now)
-			if file.Certain && f.kind != KindUnmirrored || f.kind == "" && t.now.Sub(m.suspects[file.Path]) >= suspectTime {
-				f, m.blamed = file.finding(s.Name, t.node), s.Name
+			if !file.Certain && t.now.Sub(m.suspects[file.Path]) < suspectTime {
+				continue
 			}
+			if f.kind == "" || file.Certain && f.kind != KindUnmirrored {
+				f, m.blamed, dirs = file.finding(s.Name, t.node), s.Name, slices.Insert(dirs, 0, file.Dir)
+			}
+			dirs = append(dirs, file.Dir)
 		}
 	}
+	f.names += further(dirs)
 	return f
+}
+
+// further names the directories that are not part of the first one.
+func further(dirs []string) string {
+	const most = 3
+	var others []string
+	for _, dir := range dirs {
+		if !needs.Within(dir, dirs[0]) && !slices.Contains(others, dir) {
+			others = append(others, dir)
+		}
+	}
+	if len(others) > most {
+		others = append(others[:most], fmt.Sprintf("%d more", len(others)-most))
+	}
+	if len(others) == 0 {
+		return ""
+	}
+	return ", and its group also in " + strings.Join(others, ", ")
 }
 
 func (l LocalFile) finding(service, node string) finding {

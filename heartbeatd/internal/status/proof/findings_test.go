@@ -40,6 +40,7 @@ var faults = []struct {
 	inject                func(*pair)
 }{
 	{health.Warning, "/var/lib/wiki (/var/lib/wiki/wiki.db)", proof.Storage, func(p *pair) { p.data = writing(true, certain) }},
+	{health.Warning, "wiki.db), and its group also in /opt/wiki", proof.Storage, func(p *pair) { p.data = writing(false, certain, suspect) }},
 	{health.Warning, "writes nothing to its mirror", proof.Storage, func(p *pair) { p.data = writing(false, suspect) }},
 	{health.Warning, "needs fsck: ext4 has recorded 2 errors", "", func(p *pair) { p.space = proof.Space{Outcome: proof.Measured, Available: gib, Errors: 2} }},
 	{health.Warning, "hb move db0", proof.Reachable, func(p *pair) { p.routes = map[string]proof.Routes{"b": proof.IPv4} }},
