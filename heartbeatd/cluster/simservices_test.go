@@ -140,12 +140,11 @@ func (n *simNode) answer(a Ask) {
 			ev.Answer, ev.Reason = monitor.Late, "no answer"
 		case s.sick[k] != healthy:
 			ev.Answer, ev.Reason = monitor.Bad, "it is stopped"
+		case w.Now()%time.Minute < 8*time.Second:
+			ev.Answer, ev.Reason = monitor.NotReady, "it is recovering"
 		default:
 			if w.except(exceptions{checkPassed: s.moves[m.Group] > 0}) {
 				s.moves[m.Group] = 0
-			}
-			if w.Now()%time.Minute < 8*time.Second {
-				ev.Answer, ev.Reason = monitor.NotReady, "it is recovering"
 			}
 		}
 		n.event(ev)
