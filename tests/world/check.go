@@ -120,6 +120,9 @@ func (w *World) forked(g int, f fork) {
 	if w.except("pausedPrimary", f.Whole && w.machines[1-f.Node].services[g].paused()) {
 		return
 	}
+	if w.except("forkWithStretchedLease", w.machines[f.Node].leaseStretched(g)) {
+		return
+	}
 	if !w.except("forkWithoutFencing", !w.c.strict()) && !w.except("livePeerUnreachable", w.loose) && !w.except("forkInRecovery", w.calm && w.init == nil) {
 		w.fail("X1", "group %d: STONITH and fencing resource-and-stonith are configured, but %s begins a second history: %s", g, w.machines[f.Node], f.Why)
 	}

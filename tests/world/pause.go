@@ -79,6 +79,12 @@ func (w *World) readsAfterPause(m *machine, g int) bool {
 	return w.except("clockWasPaused", m.clockPause.overtaken && m.peer().services[g].active)
 }
 
+// leaseStretched reports whether the failover_lease of m for group g has ended, but not by the clock of m.
+func (m *machine) leaseStretched(g int) bool {
+	lease, age := m.w.base.FailoverLease, m.w.Now()-m.peer().heart.granted[g]
+	return lease > 0 && m.clockPause.until > m.w.Now()-age && age > lease && age-m.clockPause.total <= lease
+}
+
 // checkGivingWay is Q5.
 func (w *World) checkGivingWay(m *machine, logged string) {
 	if p := m.peer(); p.clockPause.overtaken && strings.HasPrefix(logged, "both ") && strings.Contains(logged, ": "+m.name+" stops") {

@@ -116,14 +116,15 @@ func newWorld(c Config, out io.Writer) *World {
 			Factory: factory, Options: options,
 			Seed: c.Seed, Out: out, Protocol: c.Protocol, Fencing: c.Fencing, Rate: c.Rate, Records: records,
 			ClusterBars: w.init != nil, QuickHandlers: c.Timed,
-			WriteState: func(i int, done func(ok bool)) { w.machines[i].writeState(done) },
-			Barred:     func(i int) bool { return w.machines[i].heart.barred(g) },
-			Paused:     func(i int) bool { return w.machines[i].services[g].paused() },
-			FencePeer:  func(i int, done func(code int)) { w.machines[i].fencePeer(g, done) },
-			Emergency:  func(i int, reason string) { w.machines[i].reboot(reason) },
-			Forked:     func(f simworld.Fork) { w.forked(g, f) },
-			Lost:       func(i, record int) { w.clients[g].ledger.lost(i, record, w.Now()) },
-			Paired:     func() { w.clients[g].ledger.paired() },
+			WriteState:     func(i int, done func(ok bool)) { w.machines[i].writeState(done) },
+			Barred:         func(i int) bool { return w.machines[i].heart.barred(g) },
+			Paused:         func(i int) bool { return w.machines[i].services[g].paused() },
+			LeaseStretched: func(i int) bool { return w.machines[i].leaseStretched(g) },
+			FencePeer:      func(i int, done func(code int)) { w.machines[i].fencePeer(g, done) },
+			Emergency:      func(i int, reason string) { w.machines[i].reboot(reason) },
+			Forked:         func(f simworld.Fork) { w.forked(g, f) },
+			Lost:           func(i, record int) { w.clients[g].ledger.lost(i, record, w.Now()) },
+			Paired:         func() { w.clients[g].ledger.paired() },
 		}))
 	}
 	for i := range w.machines {

@@ -23,6 +23,7 @@ const (
 	declaredGood         exception = "declaredGood"
 	noStonith            exception = "noStonith"
 	olderDiskOfPeer      exception = "olderDiskOfPeer"
+	stretchedLease       exception = "stretchedLease"
 	newerDiskHasErrors   exception = "newerDiskHasErrors"
 	diskLostInPromotion  exception = "diskLostInPromotion"
 	successorWithoutData exception = "successorWithoutData"

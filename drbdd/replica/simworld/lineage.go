@@ -190,7 +190,7 @@ func (v *volume) checkFenced(n *node) {
 	switch {
 	case w.maySplit():
 	case w.except(barredByCluster, w.outside != nil && w.outside.s.ClusterBars && x.Role != wire.Primary && w.outside.s.Barred(p.i)):
-	case w.except(pausedPeer, w.outside != nil && w.outside.s.ClusterBars && w.outside.s.Paused(p.i)):
+	case w.isPaused(p):
 	case w.except(forcedPromotion, x.Role == wire.Primary && p.forcing > 0):
 	case w.except(provisionalSource, x.Role != wire.Primary && x.Conn == wire.WFBitMapS && n.vol(v.nr).Conn < wire.Connected):
 	case w.except(partlyForced, v.forced[p.i] && v.lin[p.i].br == nil):
@@ -198,6 +198,11 @@ func (v *volume) checkFenced(n *node) {
 	default:
 		w.fail("D1", "%s vol %d: a write was acknowledged without %s, which is %s and was not fenced", n, v.nr, p, x.Disk)
 	}
+}
+
+// isPaused applies the exception pausedPeer to p, whose applications get no answer until the cluster resumes them.
+func (w *world) isPaused(p *node) bool {
+	return w.except(pausedPeer, w.outside != nil && w.outside.s.ClusterBars && w.outside.s.Paused(p.i))
 }
 
 // lostData is called for each block that a power cut took back to an older content.
@@ -361,7 +366,7 @@ func (v *volume) promoted(n *node, force bool) {
 		src = n.i
 	}
 	l := &v.lin[src]
-	if l.br != nil && !l.current && ((w.p.net.Protocol != 'C' || l.br.last < l.fell) && n.peer().app == nil || v.remote[1-src] || l.br.last == 0) {
+	if l.br != nil && !l.current && ((w.p.net.Protocol != 'C' || l.br.last < l.fell) && (n.peer().app == nil || w.isPaused(n.peer())) || v.remote[1-src] || l.br.last == 0) {
 		l.current = v.holdsAll(src, l.br) // see forget, a resync that never began, a Primary that promised nothing: its disk may have all the same
 	}
 	switch {
@@ -437,6 +442,7 @@ func (v *volume) mayPromoteOlder(n *node, src int, force bool) bool {
 		w.except(noStonith, w.p.disk.Fencing != replica.ResourceAndStonith) ||
 		w.maySplit() ||
 		w.except(olderDiskOfPeer, src != n.i) ||
+		w.except(stretchedLease, w.outside != nil && w.outside.s.ClusterBars && w.outside.s.LeaseStretched(n.i)) ||
 		w.except(newerDiskHasErrors, passedOn && v.lin[p.i].current && n.lastFenceCode == 3)
 }
 

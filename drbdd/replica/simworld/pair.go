@@ -35,12 +35,14 @@ type Setup struct {
 
 	// QuickHandlers leaves out the handlers and the attempts to connect that take seconds, which are faults of their own.
 	QuickHandlers bool
-	// ClusterBars says that the cluster can prevent the promotion of a disk that is still UpToDate. It needs Barred and Paused.
+	// ClusterBars says that the cluster can prevent the promotion of a disk that is still UpToDate. It needs the next three functions.
 	ClusterBars bool
 	// Barred reports whether the cluster would not promote a node without its peer.
 	Barred func(node int) bool
 	// Paused reports whether the cluster has frozen the applications of a node.
 	Paused func(node int) bool
+	// LeaseStretched reports whether the lease of a node has ended, but not by its own clock, which was paused.
+	LeaseStretched func(node int) bool
 
 	// FencePeer is the fence-peer handler; done takes its exit code.
 	FencePeer func(node int, done func(code int))
