@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/drbdd/wire"
 )
 
 // playCell runs a cell of the matrix. If then is not nil, it changes the state before the fault.
@@ -69,6 +71,43 @@ func TestLastCopyReturnsWithoutAnOperator(t *testing.T) {
 				}
 				w.awaitOK()
 			})
+		}
+	}
+}
+
+// The standby is barred, but its drbdd hangs and so keeps an UpToDate disk. The active node then boots without its disk.
+func TestDisklessNodeWaitsForItsNewerDisk(t *testing.T) {
+	for name, then := range map[string]func(w *World, b *machine){
+		"the mirror connects": func(*World, *machine) {},
+		"the peer leaves":     func(w *World, b *machine) { w.inflict("stop heartbeatd", b, time.Minute) },
+		"the peer restarts":   func(w *World, b *machine) { w.inflict("stop heartbeatd", b, 3*second) },
+		"the peer restarts with a slow system disk": func(w *World, b *machine) {
+			w.inflict("stop heartbeatd", b, 3*second)
+			w.wait(2 * second)
+			w.inflict("hang state disk", b, 3*second)
+		},
+	} {
+		w := newWorld(Arbitrated("FW", 1), nil)
+		_, err := w.play(func() {
+			w.firstStart()
+			w.awaitOK()
+			nodes := w.byRole(w.machines)
+			a, b := nodes[active], nodes[standby]
+			w.inflict("hang drbdd", b, 28*second)
+			w.wait(9 * second)
+			w.inflict("power off", a, 45*second)
+			w.wait(6 * second)
+			w.inflict("fail disk", a, 2*time.Minute)
+			w.await("a connection without a disk", func() bool { x := w.pairs[0].State(a.i); return a.power && x.Met && x.Disk == wire.Diskless })
+			w.wait(10 * second)
+			then(w, b)
+			w.wait(30 * second)
+			if a.services[0].active || b.services[0].active {
+				t.Errorf("%s: the group runs on the older copy: %s", name, w.status())
+			}
+		})
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

@@ -25,6 +25,32 @@ func TestResumedMachine(t *testing.T) {
 	}
 }
 
+// TestResumedMachineThatIsStopping lets the loser hear the winner only after it has begun a stop that hangs.
+func TestResumedMachineThatIsStopping(t *testing.T) {
+	for seed := range uint64(8) {
+		config := Arbitrated("B", seed)
+		config.Direct, config.Serial, config.PerGroup = true, true, seed%2 == 0
+		w := newWorld(config, nil)
+		_, err := w.play(func() {
+			w.firstStart()
+			w.awaitOK()
+			m := w.byRole(w.machines)[active]
+			w.inflict("pause vm", m, 35*second)
+			w.wait(7 * second)
+			w.inflict("crash daemons", m, 24*second)
+			w.wait(17 * second)
+			w.inflict("partition", m, 19*second)
+			w.wait(40 * second)
+			if m.services[0].active {
+				t.Errorf("seed %d: the loser still has the group: %s", seed, w.status())
+			}
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func resumeAfterFailover(t *testing.T, w *World, faults []string, length time.Duration) {
 	w.unaided = true
 	w.firstStart()

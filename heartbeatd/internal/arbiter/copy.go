@@ -36,6 +36,7 @@ func (r Record) Bars() bool { return r == Stale || r == Reverted }
 type Report struct {
 	Lead   Lead
 	Barred bool // The sender will not be promoted alone, even after a reboot, until the receiver reports Level or withdraws its claim.
+	Tracks bool // The sender has track_copies, so it reports a Lead once the mirror is connected. Only the receiver sets this.
 }
 
 // Disk sums up the local state of a DRBD resource.
@@ -92,9 +93,10 @@ func (c *Copy) becomeLevel() {
 }
 
 // MissesNewerDisk reports whether the missing local disk may have writes that the peer lacks. Without that disk, DRBD accepts
-// any peer that calls itself UpToDate, unless this node is Primary.
+// any peer that calls itself UpToDate, unless this node is Primary. A peer that has just started has not reported its bar yet.
 func (c *Copy) MissesNewerDisk() bool {
-	return c.Diskless && !c.Primary && c.Lead != Level && (c.Lead == Ahead || c.Peer.Barred || c.HeardAt.IsZero())
+	unreported := c.HeardAt.IsZero() || c.Disk == PeerUpToDate && c.Peer.Tracks && c.Peer.Lead == LeadUnknown
+	return c.Diskless && !c.Primary && c.Lead != Level && (c.Lead == Ahead || c.Peer.Barred || unreported)
 }
 
 // ResumeClaim is called before Observe for a Secondary without a disk, if the last incarnation had the right to continue

@@ -171,8 +171,12 @@ func (t *Tracker) entries() (list []entry) {
 	for _, m := range t.Mirrors {
 		// With a lease the record need not be on disk, because the next incarnation starts without a lease.
 		barred := m.Record.Bars() && (t.stored[m.Name].Bars() || t.lease > 0 && !t.fallback)
+		lead := m.Lead
+		if lead == arbiter.Ahead && m.Record.Bars() && !barred && !m.Primary && t.stored == nil {
+			lead = arbiter.LeadUnknown // Until the first write has ended, a peer without a disk would take this copy for the newer one.
+		}
 		if len(strings.Fields(m.Name)) == 1 {
-			list = append(list, entry{m.Name, arbiter.Report{Lead: m.Lead, Barred: barred}})
+			list = append(list, entry{m.Name, arbiter.Report{Lead: lead, Barred: barred}})
 		}
 	}
 	return list
@@ -209,7 +213,9 @@ func (t *Tracker) Receive(now time.Time, text string) {
 		}
 	}
 	for _, m := range t.Mirrors {
-		m.Receive(now, reports[m.Name], echoOf)
+		report := reports[m.Name]
+		report.Tracks = ok
+		m.Receive(now, report, echoOf)
 		if !ok && (m.Record == arbiter.Current || m.Disk == arbiter.PeerUpToDate) {
 			m.Record = arbiter.Unrecorded // This peer would never correct the record.
 		}

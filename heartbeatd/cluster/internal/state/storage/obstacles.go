@@ -38,7 +38,7 @@ func (st *State) copyReason(g int) (why arbiter.Reason, resource string) {
 		if uses && (!m.Peer.Barred || m.Record.Bars()) && slices.ContainsFunc(st.Mirrors, uncompared) {
 			return arbiter.Uncompared, m.Name
 		}
-		if uses && m.Disk == arbiter.PeerUpToDate && m.MissesNewerDisk() && (p.Stays() || m.Lead == arbiter.Ahead) {
+		if uses && m.MissesNewerDisk() && (m.Disk == arbiter.PeerUpToDate || p.Stays()) { // A start keeps trying until DRBD has connected.
 			return arbiter.NewerDiskMissing, m.Name
 		}
 		if uses && p.Stays() && m.IsContested() {

@@ -61,7 +61,10 @@ func (vt *Tally) NeedsVote(p *roster.Peer) bool {
 	if !vt.groups.RunsSomething() && len(failed) == 0 {
 		return false
 	}
-	contested := slices.ContainsFunc(failed, func(g int) bool { return vt.roster.ReportedState(p, g).Runs() })
+	contested := false
+	for g := range vt.groups.Here { // A stop counts too, because it can hang, and only an outvoted node is then reset in time.
+		contested = contested || (vt.groups.RunsHere(g) || slices.Contains(failed, g)) && vt.roster.ReportedState(p, g).Runs()
+	}
 	sendsNone := p.Report.Seq == 0 && vt.clock.Due(p.Report.Due)
 	return contested || vt.Outvotes(p) || p.Report.Seq <= vt.Of(p).Overlap.StartedAfter && !sendsNone
 }
