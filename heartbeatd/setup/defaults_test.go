@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 func twoNodes(t *testing.T) *Answers {
@@ -184,5 +185,17 @@ func TestOwnLinesCloseTheGaps(t *testing.T) {
 	pairOf(t, a.AddService("notes"), a.SetDisk("/dev/sdb:/srv"), a.Set("same /etc/notes"), a.Set("monitor notes /bin/check"))
 	if got := a.Unknowns(); len(got) > 0 {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestUnmirroredFileNeedNotExistOnANode(t *testing.T) {
+	const file = "/var/lib/app/index.db"
+	a := twoNodes(t)
+	pairOf(t, a.AddLocal(file))
+	conf, _, _ := load(a)
+	for verb, provided := range map[string][]string{"hb init": a.Job().Provided, "hb node add": storage.Provided(conf)} {
+		if !slices.Contains(provided, file) {
+			t.Errorf("%s would demand %s on each node; it only spares %q", verb, file, provided)
+		}
 	}
 }
