@@ -94,9 +94,10 @@ func (t TLSSettings) addPorts(text string, apache bool) {
 	}
 }
 
-type certificateFile struct {
+// CertificateFile is a certificate that the configuration of a service names.
+type CertificateFile struct {
 	*x509.Certificate
-	file string
+	File string
 }
 
 // certificateIn returns the first certificate of a file, or nil.
@@ -112,7 +113,7 @@ func (a *audit) certificateIn(file string) *x509.Certificate {
 }
 
 // serviceCertificates returns those that the configuration of a stock service names, by the end of their life.
-func (a *audit) serviceCertificates(s service) (list []certificateFile) {
+func (a *audit) serviceCertificates(s service) (list []CertificateFile) {
 	if s.stock == nil || s.custom {
 		return nil
 	}
@@ -123,14 +124,17 @@ func (a *audit) serviceCertificates(s service) (list []certificateFile) {
 		}
 		for _, file := range files {
 			c := a.certificateIn(file)
-			if c != nil && !a.IsGenerated(c) && !slices.ContainsFunc(list, func(o certificateFile) bool { return o.Equal(c) }) {
-				list = append(list, certificateFile{c, file})
+			if c != nil && !a.IsGenerated(c) && !slices.ContainsFunc(list, func(o CertificateFile) bool { return o.Equal(c) }) {
+				list = append(list, CertificateFile{c, file})
 			}
 		}
 	}
-	slices.SortStableFunc(list, func(a, b certificateFile) int { return a.NotAfter.Compare(b.NotAfter) })
+	slices.SortStableFunc(list, func(a, b CertificateFile) int { return a.NotAfter.Compare(b.NotAfter) })
 	return list
 }
+
+// CertificateFiles returns the certificates that the service would load at its next start.
+func (i Instance) CertificateFiles() []CertificateFile { return i.audit.serviceCertificates(i.service) }
 
 // checkCertificates goes by the files, so it also covers the standby. The daemon asks the ports of the active node.
 func (a *audit) checkCertificates(s service, now time.Time) {
@@ -139,9 +143,9 @@ func (a *audit) checkCertificates(s service, now time.Time) {
 		if now.After(c.NotAfter) {
 			when = "has expired on"
 		}
-		if now.After(services.RenewalDue(c.NotBefore, c.NotAfter)) && !needs.Within(c.file, a.excluded()...) {
-			a.add(config.Warn, s.Pos, `renew it, reload the service, and run hb apply; if no client verifies it, add "proofs_exclude `+c.file+`" to haext.cf`,
-				"the TLS certificate of %s in %s on %s %s %s", s.name(), c.file, a.Name, when, c.NotAfter.UTC().Format(time.DateOnly))
+		if now.After(services.RenewalDue(c.NotBefore, c.NotAfter)) && !needs.Within(c.File, a.excluded()...) {
+			a.add(config.Warn, s.Pos, `renew it, reload the service, and run hb apply; if no client verifies it, add "proofs_exclude `+c.File+`" to haext.cf`,
+				"the TLS certificate of %s in %s on %s %s %s", s.name(), c.File, a.Name, when, c.NotAfter.UTC().Format(time.DateOnly))
 		}
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/audit"
+	"example.org/classicha.git/heartbeatd/internal/needs"
 	"example.org/classicha.git/heartbeatd/internal/sockets"
 	"example.org/classicha.git/heartbeatd/internal/writes"
 	"example.org/classicha.git/internal/wording"
@@ -46,11 +47,12 @@ type TLSQuery struct {
 	RunDir   string   // The checks keep their memos here.
 }
 
-// Certificate is one that a port has presented.
+// Certificate is one that a port has presented, or would present after the next start.
 type Certificate struct {
 	Port        uint16
 	Name        string
 	From, Until time.Time
+	File        string // This is set for the second kind.
 }
 
 // Presented lists them, without those that a package or a server has generated for itself.
@@ -94,20 +96,40 @@ func Certificates(ctx context.Context, host *audit.Host, q TLSQuery) (found Pres
 		}
 		// Beyond the issuer, a chain may have an expired link to an old root, which clients do not need.
 		for _, c := range chain[:min(len(chain), 2)] {
-			cert := Certificate{h.port, wording.Abridge(wording.OneLine(nameOf(c)), 64), c.NotBefore, c.NotAfter}
+			cert := Certificate{Port: h.port, Name: nameOf(c), From: c.NotBefore, Until: c.NotAfter}
 			if !slices.Contains(found.List, cert) && (c == chain[0] || slices.Equal(c.RawSubject, chain[0].RawIssuer)) {
 				found.List = append(found.List, cert)
 			}
 		}
 	}
+	for _, s := range q.Services {
+		if s.Word != "" && len(found.List) > 0 {
+			found.List = append(found.List, q.predecessors(found.List, host.Instance(s.Word).CertificateFiles())...)
+		}
+	}
 	return found
 }
 
-func nameOf(c *x509.Certificate) string {
-	if len(c.DNSNames) > 0 {
-		return c.DNSNames[0]
+// predecessors returns the files that hold an older certificate for a name than the one that is presented, as they do after a
+// rollback or a restore. The next start or failover would load them.
+func (q TLSQuery) predecessors(presented []Certificate, files []audit.CertificateFile) (list []Certificate) {
+	for _, f := range files {
+		old := Certificate{Name: nameOf(f.Certificate), From: f.NotBefore, Until: f.NotAfter, File: f.File}
+		i := slices.IndexFunc(presented, func(c Certificate) bool { return c.File == "" && c.Name == old.Name && c.Until.After(old.Until) })
+		if i >= 0 && !needs.Within(f.File, q.Exclude...) {
+			old.Port = presented[i].Port
+			list = append(list, old)
+		}
 	}
-	return c.Subject.CommonName
+	return list
+}
+
+func nameOf(c *x509.Certificate) string {
+	name := c.Subject.CommonName
+	if len(c.DNSNames) > 0 {
+		name = c.DNSNames[0]
+	}
+	return wording.Abridge(wording.OneLine(name), 64)
 }
 
 // isRefusalOfTLS reports whether the server has answered that it has no certificate for this client.

@@ -2,6 +2,7 @@ package hbservice
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/internal/testkit"
 )
 
@@ -82,4 +84,15 @@ func FuzzOffersOfTLS(f *testing.F) {
 			}{strings.NewReader(text), io.Discard})
 		}
 	})
+}
+
+func TestOlderFileOfAPresentedCertificate(t *testing.T) {
+	file := func(path, name string, until int64) audit.CertificateFile {
+		return audit.CertificateFile{File: path, Certificate: &x509.Certificate{DNSNames: []string{name}, NotAfter: time.Unix(until, 0)}}
+	}
+	files := []audit.CertificateFile{file("/old", "shop", 100), file("/loaded", "shop", 200), file("/renewed", "shop", 300), file("/ca", "root", 100), file("/excluded/old", "shop", 100)}
+	got := TLSQuery{Exclude: []string{"/excluded"}}.predecessors([]Certificate{{Port: 443, Name: "shop", Until: time.Unix(200, 0)}}, files)
+	if len(got) != 1 || got[0].File != "/old" || got[0].Port != 443 {
+		t.Errorf("got %+v, want only /old for port 443", got)
+	}
 }

@@ -70,7 +70,7 @@ var proofs = []Row{
 	{
 		Kind: "certificate_expiring", Severity: Warning, Traits: Foresight | Advisory | Shared, Runbook: "a-certificate-expires",
 		Next:   renewCertificate,
-		Manual: "A TLS certificate that a service presents is in the last tenth of its life, and expires within 14 days.",
+		Manual: "A TLS certificate that a service presents is in the last tenth of its life, and expires within 14 days.\nThe same applies to an older or expired one that the service would load at its next start.",
 	},
 	{
 		Kind: "certificate_invalid", Severity: Critical, Traits: Advisory | Shared | Elsewhere, Runbook: "a-certificate-expires",

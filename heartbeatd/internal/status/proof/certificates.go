@@ -15,11 +15,12 @@ const (
 	renewalLook       = time.Minute // This is the pause while one is a problem.
 )
 
-// Certificate is one that a port has presented.
+// Certificate is one that a port has presented, or would present after the next start.
 type Certificate struct {
 	Port        uint16
 	Name        string
 	From, Until time.Time
+	File        string // This is set for the second kind.
 }
 
 // Certificates is the Result for the TLS ports of a group.
@@ -40,9 +41,13 @@ func (c Certificates) judge(t *Tracker, p *Probe) (f finding) {
 		case t.now.Before(services.RenewalDue(cert.From, cert.Until)):
 			continue
 		}
+		presents, names := "presents", "it is issued to "+cert.Name
+		if cert.File != "" { // Clients are still served.
+			kind, presents, names = KindExpiring, "would present after a restart", "it is in "+cert.File+", but a newer one is loaded"
+		}
 		if f.kind == "" || kind == KindExpired && f.kind != kind || kind == f.kind && at.Before(first) {
-			first, f = at, finding{kind: kind, names: "it is issued to " + cert.Name, text: fmt.Sprintf("the TLS certificate that group %s presents on port %d %s %s UTC",
-				t.groups[p.Group].Label(), cert.Port, when, at.UTC().Format("2006-01-02 15:04"))}
+			first, f = at, finding{kind: kind, names: names, text: fmt.Sprintf("the TLS certificate that group %s %s on port %d %s %s UTC",
+				t.groups[p.Group].Label(), presents, cert.Port, when, at.UTC().Format("2006-01-02 15:04"))}
 		}
 	}
 	if f.kind == "" && c.Partly { // Nothing shows that it has been renewed.

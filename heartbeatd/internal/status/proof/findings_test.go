@@ -178,3 +178,12 @@ func TestNetworkWithoutARouterAndExclusions(t *testing.T) {
 		}
 	}
 }
+
+func TestExpiredFileBehindARenewedCertificateIsAWarning(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	p.listeners = listening("0.0.0.0:5432")
+	p.presents(0, 90*24*time.Hour)
+	p.certificates.List = append(p.certificates.List, proof.Certificate{Port: 5432, From: p.now.Add(-2 * time.Hour), Until: p.now.Add(-time.Hour), File: "/etc/db.crt"})
+	p.run(60)
+	p.want(t, health.Warning, "would present after a restart on port 5432 has expired")
+}
