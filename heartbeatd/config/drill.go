@@ -94,6 +94,9 @@ func parseDrill(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings) 
 	if len(w) < 2 {
 		return nil, extFail(at(rest), "drill: a group and at least one option are required", usage)
 	}
+	if strings.EqualFold(w[0].text, "all") { // No group can have this name.
+		w[0].text = "all"
+	}
 	l, args := DrillLine{Name: Word{w[0].text, at(w[0])}}, []string{w[0].text}
 	for _, option := range w[1:] {
 		if wrong := l.set(Word{option.text, at(option)}); wrong != "" {

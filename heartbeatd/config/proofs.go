@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"path"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -12,7 +13,8 @@ import (
 
 func parseProofsExclude(e *Ext, _, rest token, at func(token) Pos) (args []string, fs Findings) {
 	const remedy = `write a port, a virtual IP, ADDRESS:PORT, [IPV6-ADDRESS]:PORT, an absolute path, bond:INTERFACE, tls:PORT, fsck:DIRECTORY, "route" or "failover"`
-	for _, w := range words(rest.text, " \t", rest.col) {
+	var excluded []string
+	for _, w := range exclusionWords(rest) {
 		word, ok := canonicalExclusion(w.text)
 		if !ok {
 			return nil, extFail(at(w), fmt.Sprintf("proofs_exclude: %q is not a port, an address or a path", w.text), remedy)
@@ -20,13 +22,42 @@ func parseProofsExclude(e *Ext, _, rest token, at func(token) Pos) (args []strin
 		if why := doubtfulExclusion(w.text); why != "" { // Such a line has been accepted before, and must not prevent a start.
 			fs = append(fs, Finding{Level: Warn, Stage: StageExt, Pos: at(w), Text: fmt.Sprintf("proofs_exclude: %q %s", w.text, why), Remedy: "name each path or address, with blanks between them"})
 		}
-		args = append(args, word)
+		args, excluded = append(args, exclusionArgument(word)), append(excluded, word)
 	}
 	if args == nil {
 		return nil, extFail(at(rest), "proofs_exclude: the value is missing", remedy)
 	}
-	e.ProofsExclude = append(e.ProofsExclude, args...)
+	e.ProofsExclude = append(e.ProofsExclude, excluded...)
 	return args, fs
+}
+
+// exclusionWord has quotes only if it begins with one. Elsewhere they have always been a part of the path.
+var (
+	exclusionWord = regexp.MustCompile(`((?:'[^']*'|"[^"]*")+)(?:[ \t]|$)|[^ \t]+`)
+	quotedPart    = regexp.MustCompile(`'([^']*)'|"([^"]*)"`)
+)
+
+func exclusionWords(rest token) (list []token) {
+	for _, m := range exclusionWord.FindAllStringSubmatchIndex(rest.text, -1) {
+		w := words(rest.text[m[0]:m[1]], " \t", rest.col+m[0])[0]
+		if m[2] >= 0 {
+			w.text = quotedPart.ReplaceAllString(rest.text[m[2]:m[3]], "$1$2")
+		}
+		list = append(list, w)
+	}
+	return list
+}
+
+func exclusionArgument(word string) string {
+	if strings.ContainsAny(word, " \t#") {
+		return pathArgument(word)
+	}
+	return word
+}
+
+// ExcludeLine returns the line of haext.cf that lists these words under proofs_exclude.
+func ExcludeLine(words ...string) string {
+	return writeLine("proofs_exclude", words, exclusionArgument)
 }
 
 func doubtfulExclusion(word string) string {
@@ -53,15 +84,17 @@ func canonicalExclusion(word string) (string, bool) {
 	if prefix, err := netip.ParsePrefix(word); err == nil { // This is how haresources has a virtual IP.
 		return prefix.Addr().String(), true
 	}
-	if name, ok := strings.CutPrefix(word, "bond:"); ok {
-		return word, name != ""
-	}
-	if number, ok := strings.CutPrefix(word, "tls:"); ok {
-		port, err := strconv.ParseUint(number, 10, 16)
+	keyword, value, hasValue := strings.Cut(word, ":")
+	switch keyword = strings.ToLower(keyword); keyword {
+	case "bond":
+		return "bond:" + value, value != ""
+	case "tls":
+		port, err := strconv.ParseUint(value, 10, 16)
 		return "tls:" + strconv.FormatUint(port, 10), err == nil && port > 0
+	case "fsck":
+		return "fsck:" + path.Clean(value), path.IsAbs(value)
+	case "failover", "route":
+		return keyword, !hasValue
 	}
-	if dir, ok := strings.CutPrefix(word, "fsck:"); ok {
-		return "fsck:" + path.Clean(dir), path.IsAbs(dir)
-	}
-	return path.Clean(word), path.IsAbs(word) || word == "failover" || word == "route"
+	return path.Clean(word), path.IsAbs(word)
 }

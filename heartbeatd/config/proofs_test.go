@@ -2,6 +2,9 @@ package config_test
 
 import (
 	"fmt"
+	"path"
+	"slices"
+	"strings"
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -37,4 +40,30 @@ func TestExclusionThatCannotWorkIsNamed(t *testing.T) {
 			t.Errorf("%s: %v", word, found)
 		}
 	}
+}
+
+func TestKeywordsInCapitals(t *testing.T) {
+	const text = "drill all auto=yes\nproofs_exclude bond:0 failover route tls:443 fsck:/0\n"
+	want, _ := config.ParseExt(config.ExtName, []byte(text))
+	got, found := config.ParseExt(config.ExtName, []byte(strings.ToUpper(text)))
+	if len(found) > 0 || !slices.Equal(got.ProofsExclude, want.ProofsExclude) || got.Drills[0].Name != want.Drills[0].Name {
+		t.Errorf("got %v, %v and %v", got.ProofsExclude, got.Drills, found)
+	}
+}
+
+func FuzzLinesWithPaths(f *testing.F) {
+	for _, name := range []string{"plain", "my files", "a#b", "o'brien", `"a" 'b'`, "$a;{b,c}"} {
+		f.Add(name)
+	}
+	f.Fuzz(func(t *testing.T, name string) {
+		file := "/srv/" + name + "x"
+		if file != path.Clean(file) || len(file) > 200 || strings.ContainsFunc(file, func(r rune) bool { return r < ' ' || r > '~' }) {
+			return
+		}
+		text := config.SameLine(file, "/etc/a") + "\n" + config.ExcludeLine(file, "route") + "\n"
+		e, found := config.ParseExt(config.ExtName, []byte(text))
+		if found.Refused() || len(e.Same) != 2 || e.Same[0].Text != file || !slices.Equal(e.ProofsExclude, []string{file, "route"}) {
+			t.Errorf("%s: got %v, %q and %v", text, e.Same, e.ProofsExclude, found)
+		}
+	})
 }

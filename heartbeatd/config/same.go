@@ -18,7 +18,7 @@ var volatile = []string{"/proc", "/sys", "/dev", "/run", "/var/run"}
 
 // hasPaths reports whether a directive of haext.cf takes paths, in which quotes protect spaces and a #.
 func hasPaths(directive string) bool {
-	return strings.EqualFold(directive, "same") || strings.EqualFold(directive, "per_node")
+	return strings.EqualFold(directive, "same") || strings.EqualFold(directive, "per_node") || strings.EqualFold(directive, "proofs_exclude")
 }
 
 func parseSame(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings) {
@@ -92,6 +92,16 @@ func pathArguments(paths []Word) (args []string) {
 		args = append(args, pathArgument(p.Text))
 	}
 	return args
+}
+
+// SameLine returns the line of haext.cf that lists these paths under same.
+func SameLine(paths ...string) string { return writeLine("same", paths, pathArgument) }
+
+func writeLine(directive string, values []string, quote func(string) string) string {
+	for _, v := range values {
+		directive += " " + quote(v)
+	}
+	return directive
 }
 
 // pathArgument writes a path so that parsePaths reads it back.

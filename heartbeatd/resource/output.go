@@ -13,7 +13,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/internal/startlog"
 	"example.org/classicha.git/internal/proc"
-	"example.org/classicha.git/internal/wording"
 )
 
 const (
@@ -144,7 +143,7 @@ func (o *output) collect(tail *bytes.Buffer) {
 func Lines(out string, max int) []string {
 	var lines []string
 	for l := range strings.SplitSeq(out, "\n") {
-		if l = strings.TrimRight(wording.OneLine(l), " "); l != "" {
+		if l = strings.TrimRight(startlog.Quote(l), " "); l != "" {
 			lines = append(lines, l)
 		}
 	}

@@ -222,10 +222,10 @@ func (a *Answers) serviceLines(t *text, listed []string) {
 		}
 	}
 	if len(same) > 0 {
-		t.explained("same "+strings.Join(same, " "), "warn if this differs between the nodes; hb apply copies it")
+		t.explained(config.SameLine(same...), "warn if this differs between the nodes; hb apply copies it")
 	}
 	if len(a.Local) > 0 {
-		t.explained("proofs_exclude "+strings.Join(a.Local, " "), "this data stays on each node's own disk")
+		t.explained(config.ExcludeLine(a.Local...), "this data stays on each node's own disk")
 	}
 }
 

@@ -2,8 +2,15 @@ package audit
 
 import (
 	"path"
+	"regexp"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestFilesOfAnApplication(t *testing.T) {
@@ -59,6 +66,71 @@ func TestCronJobsThatUseTheMirror(t *testing.T) {
 		{"own test", onMirror, tree{table: always + "mountpoint -q /srv && /srv/job"}, nil, nil, nil},
 		{"not compared", onMirror, tree{table: always + "hb active wiki && /srv/job"}, nil, nil, []string{"WARN same " + table}},
 	})
+}
+
+func TestNamedPipeOfACronJobIsLeftAlone(t *testing.T) {
+	h, c := scenario{haresources: onMirror, files: tree{"/etc/cron.d/report": "* * * * * root report >/var/lib/commands", "/var/lib/": ""}}.host(t)
+	if err := syscall.Mkfifo(h.Root+"/var/lib/commands", 0o600); err != nil {
+		t.Fatal(err)
+	}
+	pipe, err := syscall.Open(h.Root+"/var/lib/commands", syscall.O_RDWR|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = syscall.Close(pipe) }()
+	_, _ = syscall.Write(pipe, []byte("line"))
+	h.Check(c)
+	if n, err := syscall.Read(pipe, make([]byte, 8)); n != len("line") {
+		t.Errorf("the reader of the pipe gets %d bytes: %v", n, err)
+	}
+}
+
+func TestWorkForACronTableIsBounded(t *testing.T) {
+	const table, job = "/var/spool/cron/crontabs/user", "@daily job "
+	for name, files := range map[string]tree{
+		"variable":  {table: "V=" + strings.Repeat("x", 10_000) + "\n" + job + strings.Repeat("$V", 1000)},
+		"long path": {table: job + strings.Repeat("/a", 20_000)},
+		"many jobs": {table: strings.Repeat(job+strings.Repeat("/a", 500)+"\n", 500)},
+		"scripts":   {table: strings.Repeat(job+"/opt/job\n", 1000), "/opt/job": "#!" + strings.Repeat("x\n", 1<<19)},
+		"links":     {table: strings.Repeat(job+"/opt/loop\n", 1000), "/opt/loop": "-> " + strings.Repeat("./", 1000) + "loop"},
+	} {
+		files["/etc/cron.d/wiki"] = job + "/srv/wiki"
+		h, c := scenario{haresources: onMirror, files: files}.host(t)
+		a := h.newAudit(c)
+		a.checkCron()
+		expect(t, a.found, "INFO uses /srv/wiki", "INFO are not examined from line")
+		if work := a.work.Load(); work > 2*maxTableWork {
+			t.Errorf("%s: %d steps", name, work)
+		}
+	}
+}
+
+// Each line that a finding advises must be valid, and name the path that was meant.
+func TestAdvisedLinesAreValid(t *testing.T) {
+	advised := regexp.MustCompile(`add "((?:same|proofs_exclude) .*)" to haext.cf`)
+	for _, name := range []string{"plain", "my files", "a,b", "o'brien"} {
+		dir, cert := "/var/www/"+name, "/etc/ssl/"+name+".pem"
+		h, c := scenario{haresources: onMirror + "apache2", mounted: active, files: tree{
+			"/etc/apache2/apache2.conf": `Alias /files "` + dir + `"` + "\n" + `SSLCertificateFile "` + cert + `"`,
+			dir + "/":                   "", "/etc/cron.d/" + name: "@daily root hb active wiki && job",
+			cert: testkit.Certificate(t, "wiki", time.Unix(1e9, 0), time.Unix(1.1e9, 0)),
+		}}.host(t)
+		c.Ext = config.DefaultExt()
+		var lines string
+		for _, f := range h.Check(c) {
+			if m := advised.FindStringSubmatch(f.Remedy); m != nil {
+				lines += m[1] + "\n"
+			}
+		}
+		ext, found := config.ParseExt(config.ExtName, []byte(lines))
+		var same []string
+		for _, w := range ext.Same {
+			same = append(same, w.Text)
+		}
+		if found.Refused() || !slices.Contains(same, dir) || !slices.Contains(same, cert) || !slices.Contains(same, "/etc/cron.d/"+name) || !slices.Contains(ext.ProofsExclude, cert) {
+			t.Errorf("%q: the advice is\n%s%v", name, lines, found)
+		}
+	}
 }
 
 func FuzzPathsIn(f *testing.F) {

@@ -9,6 +9,7 @@ package audit
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -56,7 +57,8 @@ type audit struct {
 	mirrors     []mirror
 	filesystems []*filesystem
 	found       config.Findings
-	foresees    bool // The data is about to be copied onto the file systems.
+	work        atomic.Int64 // This counts the steps of resolve and read, so that a search can bound them.
+	foresees    bool         // The data is about to be copied onto the file systems.
 }
 
 // Check audits the host for a configuration that has been loaded.
@@ -123,6 +125,9 @@ func (a *audit) add(level config.Level, pos config.Pos, remedy, format string, a
 		a.found = append(a.found, f)
 	}
 }
+
+// addLine is the remedy that consists of a line of haext.cf.
+func addLine(line string) string { return `add "` + line + `" to haext.cf` }
 
 // entry is a resource with its place in haresources.
 type entry struct {

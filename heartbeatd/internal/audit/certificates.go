@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"example.org/classicha.git/heartbeatd/internal/needs"
 )
@@ -41,7 +42,7 @@ func (a *audit) certificates(s service, configuration []string) (paths []string)
 	}
 	for _, name := range named {
 		switch target := a.resolve(name).path; {
-		case nodeCertificate.MatchString(target), generatedKey.MatchString(target), needs.Within(target, needs.Volatile...), strings.ContainsAny(name+target, " \t#"):
+		case nodeCertificate.MatchString(target), generatedKey.MatchString(target), needs.Within(target, needs.Volatile...), strings.ContainsFunc(name+target, unicode.IsControl):
 		case within(target, certbotDir): // A renewal adds files, and changes the links to them.
 			paths = append(paths, name, certbotDir)
 		case a.isLink(name):

@@ -111,7 +111,7 @@ func (a *audit) checkData(s service) {
 		case p.on == nil && a.isShared(p.path), needs.Within(l.dir, a.excluded()...), needs.Within(p.path, a.excluded()...):
 		case l.served:
 			if len(mounts) > 0 && !isSystemDir(p.path) && !a.isListed(l.dir) {
-				a.add(a.gapLevel(s), s.Pos, "move the files below "+strings.Join(mounts, " or ")+`, or add "same `+l.dir+`" to haext.cf`,
+				a.add(a.gapLevel(s), s.Pos, "move the files below "+strings.Join(mounts, " or ")+", or "+addLine(config.SameLine(l.dir)),
 					"%s, which is neither on the mirror nor compared: after a failover from %s the service may serve other files", what, a.Name)
 			}
 		case len(mounts) > 0 && a.foresees:

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"syscall"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -77,7 +78,7 @@ func findData(dir string, since time.Time) (file string, err error) {
 }
 
 func readDir(dir string, limit int) ([]fs.DirEntry, error) {
-	f, err := os.Open(dir)
+	f, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -64,15 +64,23 @@ type place struct {
 
 func (p place) visible() bool { return p.on == nil || p.on.mounted }
 
-// maxLinks is the kernel's limit for the symbolic links in one path.
-const maxLinks = 40
+const (
+	maxLinks     = 40   // This is the kernel's limit for the symbolic links in one path.
+	maxPath      = 4096 // This is its limit for the length of a path.
+	maxSteps     = 1024 // No more components of a path and its links are followed.
+	bytesPerStep = 256  // Searching so much text is about as much work as following one component.
+)
 
 // resolve follows symbolic links and the bind mounts of haresources. It follows no link below a mount point whose file
 // system is not mounted here, because the mount will hide that link.
 func (a *audit) resolve(name string) place {
 	p := place{path: "/"}
 	rest := strings.Split(name, "/")
-	for links := 0; len(rest) > 0 && links <= maxLinks; {
+	for links, steps := 0, 0; len(rest) > 0 && links <= maxLinks; steps++ {
+		if a.work.Add(1); steps > maxSteps || len(p.path) > maxPath {
+			p.path = path.Join(p.path, strings.Join(rest, "/"))
+			break
+		}
 		p.path, rest = path.Join(p.path, rest[0]), rest[1:]
 		p.on = a.holding(p.path)
 		target := ""
@@ -115,7 +123,8 @@ func (a *audit) read(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	data, err := infile.Read(file, infile.Config)
+	data, err := infile.ReadRegular(file, infile.Config)
+	a.work.Add(int64(1 + len(data)/bytesPerStep))
 	return string(data), err
 }
 

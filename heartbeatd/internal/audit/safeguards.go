@@ -42,7 +42,7 @@ func (a *audit) checkSafeguards(s service) {
 	}
 	paths := slices.DeleteFunc(a.configPaths(s), func(p string) bool { return a.isListed(p) || a.resolve(p).on != nil })
 	if missing := strings.Join(paths, " "); missing != "" {
-		a.add(level, s.Pos, `add "same `+missing+`" to haext.cf`, "the configuration of %s on %s is neither copied to the other nodes nor compared: %s", s.Raw, a.Name, missing)
+		a.add(level, s.Pos, addLine(config.SameLine(paths...)), "the configuration of %s on %s is neither copied to the other nodes nor compared: %s", s.Raw, a.Name, missing)
 	}
 	a.checkGuard(s)
 	for _, word := range a.with(s) {

@@ -144,7 +144,7 @@ func (a *audit) checkCertificates(s service, now time.Time) {
 			when = "has expired on"
 		}
 		if now.After(services.RenewalDue(c.NotBefore, c.NotAfter)) && !needs.Within(c.File, a.excluded()...) {
-			a.add(config.Warn, s.Pos, `renew it, reload the service, and run hb apply; if no client verifies it, add "proofs_exclude `+c.File+`" to haext.cf`,
+			a.add(config.Warn, s.Pos, "renew it, reload the service, and run hb apply; if no client verifies it, "+addLine(config.ExcludeLine(c.File)),
 				"the TLS certificate of %s in %s on %s %s %s", s.name(), c.File, a.Name, when, c.NotAfter.UTC().Format(time.DateOnly))
 		}
 	}

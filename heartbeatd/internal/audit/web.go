@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 
 	"example.org/classicha.git/heartbeatd/internal/needs"
 )
@@ -51,7 +52,7 @@ func (a *audit) linksIn(dir string) (links []string) {
 	if !path.IsAbs(dir) || !a.isDir(dir) {
 		return nil
 	}
-	f, err := os.Open(filepath.Clean(a.Root + a.resolve(dir).path))
+	f, err := os.OpenFile(filepath.Clean(a.Root+a.resolve(dir).path), os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
 		return nil
 	}

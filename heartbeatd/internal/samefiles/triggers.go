@@ -28,7 +28,7 @@ func triggeredBy(dirs []string, unit string) string {
 	own, _ := systemd.Find(dirs, unit)
 	text := ""
 	for _, file := range append([]string{own.Path}, dropIns...) {
-		data, _ := infile.Read(file, infile.Config)
+		data, _ := infile.ReadRegular(file, infile.Config)
 		text += string(data) + "\n"
 	}
 	return parseTrigger(unit, text)

@@ -110,6 +110,9 @@ func namedProcess(path string) holder {
 	if name := strings.ToLower(filepath.Base(path)); !strings.Contains(name, "pid") && !strings.Contains(name, "lock") {
 		return holder{}
 	}
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return holder{}
+	}
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return holder{}

@@ -106,6 +106,12 @@ var (
 // Harmless reports whether a line explains no failure, although it may name an error.
 func Harmless(line string) bool { return harmless.MatchString(line) }
 
+// maxQuote is the length in bytes to which a line of another program is cut.
+const maxQuote = 500
+
+// Quote makes a line of another program fit for our logs, the status and the alerts.
+func Quote(line string) string { return wording.Abridge(wording.OneLine(line), maxQuote) }
+
 // Cause returns the line of a log that most likely explains the failure, or "".
 func Cause(log string) string {
 	lines := strings.FieldsFunc(log, func(r rune) bool { return r == '\n' })
@@ -119,7 +125,7 @@ func Cause(log string) string {
 			} else if strings.HasSuffix(line, "***") && i+3 < len(lines) { // Redis follows its banner with the place, the line and the cause.
 				line = lines[i+1] + ": " + lines[i+3] // The line may have a password.
 			}
-			return wording.OneLine(prefix.ReplaceAllString(line, ""))
+			return Quote(prefix.ReplaceAllString(line, ""))
 		}
 	}
 	return ""

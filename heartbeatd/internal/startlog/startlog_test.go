@@ -63,3 +63,10 @@ func TestHungReadIsAbandoned(t *testing.T) {
 		time.Sleep(time.Hour)
 	})
 }
+
+func TestLongCauseIsCut(t *testing.T) {
+	got := Cause("FATAL: " + strings.Repeat("x", 30_000) + " at the end\n")
+	if len(got) > 600 || !strings.HasPrefix(got, "FATAL: x") || !strings.HasSuffix(got, "x at the end") {
+		t.Errorf("got %d bytes: %.700s", len(got), got)
+	}
+}

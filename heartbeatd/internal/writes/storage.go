@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/catalog"
@@ -198,7 +199,7 @@ func changedSince(file string, since time.Time) bool {
 }
 
 func firstEntries(dir string, n int) []fs.DirEntry {
-	f, err := os.Open(path.Clean(dir))
+	f, err := os.OpenFile(path.Clean(dir), os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
 		return nil
 	}

@@ -39,7 +39,7 @@ func editFile(file string, edit func(string) string) error {
 		file = target
 	}
 	st := syscall.Stat_t{Mode: 0o644, Uid: uint32(os.Getuid()), Gid: uint32(os.Getgid())}
-	old, err := infile.Read(file, infile.Config)
+	old, err := infile.ReadRegular(file, infile.Config)
 	if err == nil {
 		err = syscall.Stat(file, &st)
 	}
