@@ -61,7 +61,7 @@ func runAgent(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	began := time.Now()
+	began := sandbox.FileTime()
 	if a := (agent{job, runner, probe.New(runner, nil), map[string]startlog.Files{}}); a.run(ctx) {
 		send(event{Kind: finished, Claims: a.claims(ctx, layers, began)})
 	}

@@ -3,6 +3,7 @@ package drill
 import (
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -55,6 +56,14 @@ func Plan(c *config.Config, group int) Job {
 			}
 		}
 		job.Steps = append(job.Steps, s)
+		for _, word := range append([]string{r.Script}, r.Args...) {
+			if at := strings.Index(word, "/"); at >= 0 { // An OCF parameter has its name before the path.
+				job.Sandbox.Named = append(job.Sandbox.Named, word[at:])
+			}
+		}
+	}
+	for _, w := range c.Ext.Same {
+		job.Sandbox.Named = append(job.Sandbox.Named, w.Text)
 	}
 	for _, a := range c.Announcements {
 		if a.GroupIndex == group {

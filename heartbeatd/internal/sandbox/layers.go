@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // originSuffix names the link beside the upper directory of an overlay that leads to the overlay's mount point.
@@ -21,7 +23,24 @@ func InheritLayers() Layers {
 	return "/proc/self/fd/3"
 }
 
+// FileTime returns the time of the clock with which Linux stamps files. That clock is up to a tick behind time.Now, so a
+// file that is written just after time.Now can seem older.
+func FileTime() time.Time {
+	var now unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_REALTIME_COARSE, &now) // Without it, all files count.
+	return time.Unix(now.Unix())
+}
+
+// changedAt is the time of a file that no program can set back.
+func changedAt(info fs.FileInfo) time.Time {
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return time.Unix(stat.Ctim.Unix())
+	}
+	return info.ModTime()
+}
+
 // Written returns the PID files that have been written in the sandbox, and one written file of each directory.
+// since is a result of FileTime.
 func (l Layers) Written(since time.Time) (claims []Claim) {
 	links, _ := filepath.Glob(string(l) + "/*" + originSuffix)
 	for _, link := range links {
@@ -42,7 +61,7 @@ func writtenIn(layer, origin string, since time.Time) (claims []Claim) {
 		if err != nil || !entry.Type().IsRegular() {
 			return nil
 		}
-		if info, err := entry.Info(); err != nil || info.ModTime().Before(since) {
+		if info, err := entry.Info(); err != nil || changedAt(info).Before(since) {
 			return nil
 		}
 		path := filepath.Join(origin, name)

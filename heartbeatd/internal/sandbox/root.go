@@ -38,6 +38,8 @@ func below(path string, dirs []string) bool {
 	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(path+"/", dir+"/") })
 }
 
+var errTemporary = errors.New("it is not mounted at boot; if the service needs it, add it to /etc/fstab")
+
 // enterRoot replaces the root directory, and detaches all mounts of the host.
 func enterRoot(s Spec, absent func(mountPoint, why string)) error {
 	table, err := mounts.Read(mounts.Self)
@@ -51,12 +53,16 @@ func enterRoot(s Spec, absent func(mountPoint, why string)) error {
 	if err := overlay("/", 0, restrictions(visible["/"])); err != nil {
 		return err
 	}
-	left := slices.Concat(ownTrees, s.Hidden)
+	left, needed := slices.Concat(ownTrees, s.Hidden), lasting{mountedAtBoot("/etc"), s.Named}
 	for i, dir := range slices.Sorted(maps.Keys(visible)) {
 		if dir == "/" || below(dir, left) {
 			continue
 		}
-		if err := provide(visible[dir], i+1); err != nil {
+		err := errTemporary
+		if m := visible[dir]; !isLocal(m) || needed.includes(m, table) {
+			err = provide(m, i+1)
+		}
+		if err != nil {
 			absent(dir, err.Error())
 			left = append(left, dir)
 		}

@@ -26,6 +26,7 @@ import (
 // Spec describes a sandbox.
 type Spec struct {
 	Hidden  []string          // mount points of the host that the sandbox must not keep busy
+	Named   []string          // paths that the group names, whose file systems it needs
 	Devices map[string]uint64 // the only block devices that exist, by their paths below /dev
 	Network Network
 	Cgroup  string   // a directory from Delegate; if it is set, the sandbox boots systemd

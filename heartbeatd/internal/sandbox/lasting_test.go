@@ -1,0 +1,51 @@
+package sandbox
+
+import (
+	"path"
+	"testing"
+
+	"example.org/classicha.git/internal/mounts"
+)
+
+const fstab = `UUID=1 / ext4 defaults 0 1
+/dev/sdb /data\040set/ xfs nofail
+/dev/sdc /backup ext4 rw,noauto
+/dev/sdd /media/usb ext4 x-systemd.automount
+#/dev/sde /old ext4 defaults
+`
+
+func TestDiskThatIsMountedForAWhileGetsNoOverlay(t *testing.T) {
+	want := map[string]bool{
+		"8:1 / / rw - ext4":              true,
+		"8:1 /x /bind rw - ext4":         true,
+		"8:2 / /var rw - ext4":           true,
+		`8:16 / /data\040set rw - xfs`:   true,
+		"8:32 / /backup rw - ext4":       false,
+		"8:48 / /media/usb rw - ext4":    false,
+		"8:64 / /old rw - ext4":          false,
+		"8:80 / /mnt/programs rw - ext4": true,
+		"8:96 / /var/backups rw - ext4":  false,
+		"0:30 / /var/log/app rw - tmpfs": true,
+	}
+	var table []*mounts.Mount
+	for line := range want {
+		table = append(table, mounts.Parse("2 1 "+line+" source rw")...)
+	}
+	l := lasting{atBoot: parseFstab(fstab), named: []string{"/mnt/programs/bin/app"}}
+	for line, included := range want {
+		if got := l.includes(mounts.Parse("2 1 " + line + " source rw")[0], table); got != included {
+			t.Errorf("%s: got %t", line, got)
+		}
+	}
+}
+
+func FuzzFstab(f *testing.F) {
+	f.Add(fstab)
+	f.Fuzz(func(t *testing.T, text string) {
+		for _, dir := range parseFstab(text) {
+			if !path.IsAbs(dir) {
+				t.Errorf("%q is not a mount point", dir)
+			}
+		}
+	})
+}
