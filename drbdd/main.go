@@ -21,6 +21,7 @@ import (
 	"example.org/classicha.git/drbdd/tools/drbdsetup"
 	"example.org/classicha.git/drbdd/tools/ocf"
 	"example.org/classicha.git/drbdd/tools/overview"
+	"example.org/classicha.git/internal/proc"
 )
 
 // commands are the names that we can be called by. A function gets what follows
@@ -47,7 +48,7 @@ func setup(name string, a []string) int {
 }
 
 func main() {
-	unix.Umask(0o022) // Every account may read the state. Files with data or secrets are created with stricter modes.
+	proc.ReplaceUmask(0o022) // Every account may read the state. Files with data or secrets are created with stricter modes.
 	os.Exit(run(filepath.Base(os.Args[0]), os.Args[1:]))
 }
 

@@ -64,19 +64,16 @@ func (r *Runner) TakeGroup(ctx context.Context, g Group, o GroupOptions) GroupRe
 	r.orderGroup(ctx, g)
 	out.OK = true
 	seq := r.newSequence(g.Resources, dir, env, o.Stopped)
-	defer seq.restoreReadAhead()
 	for i, res := range g.Resources {
+		endBoost := r.boostStart(g, i)
 		run, started := seq.take(ctx, i)
+		endBoost()
 		if started {
 			out.Started++
 		}
 		if run.OK() {
-			if restore := r.raiseReadAhead(g, i); restore != nil {
-				seq.raised = append(seq.raised, restore)
-			}
 			continue
 		}
-		seq.restoreReadAhead()
 		out.OK, out.Failed, out.Result = false, res, run
 		if o.Keep && i > 0 && ctx.Err() == nil {
 			if half := r.stopAgain(ctx, res, env); half.OK() { // what does not stop must not stay unnoticed

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -14,15 +13,32 @@ import (
 	"example.org/classicha.git/internal/mounts"
 )
 
-// A database replays its log from a cold cache, and waits for each read. The devices of a group therefore get a larger
-// read-ahead until the group has started. None of this can fail a start.
+// A database replays its log from a cold cache, and waits for each read. The devices of its group therefore get a larger
+// read-ahead while it starts. No other service does, because a file keeps the value with which it was opened. None of this can
+// fail a start.
 
 const startReadAhead = 8192 // sectors
 
-// raiseReadAhead is called when resource i has started. It returns the function that puts the old value back, or nil.
-func (r *Runner) raiseReadAhead(g Group, i int) (restore func()) {
-	spec := g.Resources[i].Spec()
-	if spec.Kind != catalog.Mount || !slices.ContainsFunc(g.Resources[i:], func(res Resource) bool { return res.Spec().Kind == catalog.Service }) {
+// boostStart is called before resource i starts, and its result afterwards.
+func (r *Runner) boostStart(g Group, i int) (started func()) {
+	var raised []func()
+	if row := databaseOf(g.Resources[i]); row != nil && row.ReadAhead {
+		for _, res := range g.Resources[:i] {
+			if restore := r.raiseReadAhead(res.Spec()); restore != nil {
+				raised = append(raised, restore)
+			}
+		}
+	}
+	return func() {
+		for _, restore := range raised {
+			restore()
+		}
+	}
+}
+
+// raiseReadAhead returns the function that puts the old value back, or nil.
+func (r *Runner) raiseReadAhead(spec catalog.Spec) (restore func()) {
+	if spec.Kind != catalog.Mount {
 		return nil
 	}
 	device := spec.FS.Device
@@ -70,12 +86,4 @@ func onDevice(device string, use func(fd int) error) error {
 	}
 	defer func() { _ = unix.Close(fd) }()
 	return use(fd)
-}
-
-// restoreReadAhead must be called while the storage is still up.
-func (s *sequence) restoreReadAhead() {
-	for _, restore := range s.raised {
-		restore()
-	}
-	s.raised = nil
 }

@@ -22,7 +22,6 @@ type sequence struct {
 	environ   []string
 	fresh     bool          // This is GroupOptions.Stopped.
 	early     map[int]state // This is the state of the later services before the first storage was started.
-	raised    []func()      // These are the results of raiseReadAhead.
 }
 
 func (r *Runner) newSequence(resources []Resource, dir string, env []string, stopped bool) *sequence {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/internal/proc"
 )
 
 // handler runs what the configuration says for an event (drbd-cli 7). The daemon
@@ -23,7 +24,7 @@ func (t *tool) handler(x target) (int, error) {
 		return peerUnreachable, nil
 	}
 	argv[2] = t.findOutdater(command)
-	done := t.inBackground(argv, t.handlerEnv(x))
+	done := t.inBackground([]string{argv[0], argv[1], proc.WithCallersUmask(argv[2])}, t.handlerEnv(x))
 	if done == nil {
 		return int(exitExec), nil
 	}

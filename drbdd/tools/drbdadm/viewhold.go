@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/internal/viewmount"
 	"example.org/classicha.git/drbdd/internal/views"
+	"example.org/classicha.git/internal/proc"
 )
 
 // interrupted is the cause of a context that a signal has ended.
@@ -127,7 +128,7 @@ func (t *tool) holdView(ctx context.Context, _ target, v views.Opened) (int, err
 // execInView is --exec.
 func (t *tool) execInView(ctx context.Context, x target, v views.Opened) (code int, err error) {
 	text, _ := t.ownOption("exec")
-	cmd := exec.Command("/bin/sh", "-c", text)
+	cmd := exec.Command("/bin/sh", "-c", proc.WithCallersUmask(text))
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = t.in, t.out, t.err
 	dataTime := ""
 	if !v.Source.DataTime.IsZero() {

@@ -85,6 +85,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 		a.checkNotRunning(s)
 		a.checkData(s)
 		a.checkCertificates(s, time.Now())
+		a.checkRenewal(s)
 		a.checkRedis(s)
 		a.checkMySQL(s)
 		a.checkSafeguards(s)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/needs"
 )
 
@@ -43,8 +44,8 @@ func (a *audit) certificates(s service, configuration []string) (paths []string)
 	for _, name := range named {
 		switch target := a.resolve(name).path; {
 		case nodeCertificate.MatchString(target), generatedKey.MatchString(target), needs.Within(target, needs.Volatile...), strings.ContainsFunc(name+target, unicode.IsControl):
-		case within(target, certbotDir): // A renewal adds files, and changes the links to them.
-			paths = append(paths, name, certbotDir)
+		case certbotLineage.MatchString(target):
+			paths = append(append(paths, name), a.lineage(certbotLineage.FindStringSubmatch(target)[1])...)
 		case a.isLink(name):
 			paths = append(paths, name, target)
 		default:
@@ -55,6 +56,37 @@ func (a *audit) certificates(s service, configuration []string) (paths []string)
 }
 
 const certbotDir = "/etc/letsencrypt"
+
+var (
+	certbotLineage = regexp.MustCompile(`^` + certbotDir + `/(?:archive|live)/([^/]+)/`)
+	certbotAccount = regexp.MustCompile(`(?m)^account\s*=\s*(\w+)`)
+)
+
+// lineage returns the paths of one certificate of certbot. A renewal adds files to its directories, and changes the links
+// to them. The peer may have other lineages and accounts of its own.
+func (a *audit) lineage(name string) (paths []string) {
+	renewal := "/renewal/" + name + ".conf"
+	patterns := []string{"/live/" + name, "/archive/" + name, renewal, "/options-ssl-*.conf", "/ssl-dhparams.pem"}
+	settings, _ := a.read(certbotDir + renewal)
+	if m := certbotAccount.FindStringSubmatch(settings); m != nil {
+		patterns = append(patterns, "/accounts/*/"+m[1], "/accounts/*/*/"+m[1])
+	}
+	for _, pattern := range patterns {
+		matches, _ := a.glob(certbotDir + pattern)
+		paths = append(paths, matches...)
+	}
+	return paths
+}
+
+// checkRenewal finds a timer of certbot that would renew a service's certificate on the standby too.
+func (a *audit) checkRenewal(s service) {
+	const timer = "certbot.timer"
+	usesCertbot := slices.ContainsFunc(a.serviceCertificates(s), func(c CertificateFile) bool { return within(a.resolve(c.File).path, certbotDir) })
+	if usesCertbot && a.loaded(timer).enabled() && !slices.Contains(a.managedUnits(), timer) {
+		a.add(config.Info, s.Pos, "disable "+timer+" on all nodes and put it into the group, unless the nodes also have certificates of their own",
+			"%s renews the certificate of %s even while %s is the standby", timer, s.name(), a.Name)
+	}
+}
 
 func (a *audit) isLink(name string) bool {
 	_, err := os.Readlink(a.Root + name)

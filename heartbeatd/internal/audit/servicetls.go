@@ -119,7 +119,7 @@ func (a *audit) serviceCertificates(s service) (list []CertificateFile) {
 	}
 	for _, name := range a.certificates(s, slices.Concat(s.stock.Config, s.stock.MoreConfig)) {
 		files := []string{name}
-		if a.isDir(name) && name != certbotDir { // HAProxy reads a whole directory.
+		if a.isDir(name) && !within(name, certbotDir) { // HAProxy reads a whole directory. That of certbot has the old ones too.
 			files, _ = a.glob(name + "/*")
 		}
 		for _, file := range files {

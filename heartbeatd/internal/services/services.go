@@ -56,6 +56,8 @@ type Service struct {
 	InstanceArgs string
 	// BeforeSwitchover is a command that shortens the stop while the service still serves.
 	BeforeSwitchover string
+	// ReadAhead is set if a larger read-ahead speeds up its Recovery, and it opens its files again afterwards.
+	ReadAhead bool
 	// Recovery is set if the service recovers or loads its data at a start.
 	Recovery Recovery
 	// TestsFiles is set if the service can test its configuration without starting. hb apply has the command for each Name.
@@ -124,6 +126,7 @@ var table = []Service{
 		FormerCheck:  asPostgres + "/usr/bin/pg_isready",
 		Instances:    true,
 		InstanceArgs: "--cluster %I",
+		ReadAhead:    true,
 		Process:      "postgres|postmaster",
 		Hint:         "PostgreSQL accepts clients at the virtual IP only if listen_addresses and pg_hba.conf allow them.",
 		Listen:       `PostgreSQL needs "listen_addresses = '*'" in postgresql.conf, and a line for its clients in pg_hba.conf`,

@@ -89,6 +89,7 @@ func TestViewCommands(t *testing.T) {
 		{"view r0 first --exec 'echo $PWD $DRBD_SNAPSHOT $(cat state)'", 0, "/run/drbdd/mnt/r0 first old"},
 		{`view r0 first --exec 'echo $(drbdadm view r0 now --exec "cat state") $(cat state)'`, 0, "new old"},
 		{"view r0 first --no-mount --exec 'e2fsck -p -E journal_only $DRBD_VIEW_DEVICE'", 0, "recovering journal"},
+		{`view r0 first --exec 'umask 027; drbdadm view r0 now --exec "echo mask \$(umask)"'`, 0, "mask 0027"},
 		{"view r0 now --hold --json </dev/null", 0, `"volumes":[{"volume":0,"minor":0,"device":"/dev/view-`},
 		{"view r0 first --exec 'drbdadm snapshot-delete r0 first'", 20, "snapshot-delete"},
 		{"view r0 first --exec 'drbdadm view-close r0 $DRBD_VIEW'", 20, "mounted on /run/drbdd/mnt/r0"},

@@ -53,6 +53,7 @@ func (i *initializing) bringUp(ctx context.Context, r *initRecord, list initFile
 	}
 	steps := s.Steps()
 	i.showSteps(s, steps)
+	i.showRemovals(ctx, s, steps, list)
 	if i.Preview {
 		return nil
 	}
@@ -207,6 +208,22 @@ func (i *initializing) showSteps(s *storage.State, steps []storage.Step) {
 	i.showWarnings(s)
 	for _, loss := range s.Losses() {
 		i.Printf("DATA LOSS: %s, which would be erased.", loss)
+	}
+}
+
+// showRemovals names the files that the steps remove on the peers. After an error it names none, so none is removed.
+func (i *initializing) showRemovals(ctx context.Context, s *storage.State, steps []storage.Step, list initFiles) {
+	set := list.set()
+	if list == nil {
+		set, _ = change.Read(ctx, i.Session, i.Local)
+	}
+	conf, err := set.Config(i.Env())
+	for _, step := range steps {
+		for _, n := range step.Nodes {
+			if step.Kind == storage.Propagate && err == nil {
+				_, _ = i.announceRemovals(ctx, conf, s.Job.Nodes[n].Name)
+			}
+		}
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 	"example.org/classicha.git/internal/wording"
@@ -85,13 +86,9 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
 	}}), nil
 }
 
-// warnOfUncopied names the files of the services that will still differ when the node has joined.
+// warnOfUncopied names the files of the services that will still differ when the node has joined, and those that it loses.
 func (n *newcomer) warnOfUncopied(ctx context.Context) error {
-	scan, err := n.Here.ScanServices(ctx, n.conf)
-	if err != nil {
-		return err
-	}
-	compared, err := n.On(n.name).CompareServices(ctx, scan)
+	compared, err := n.announceRemovals(ctx, n.conf, n.name)
 	if err != nil {
 		return err
 	}
@@ -101,9 +98,34 @@ func (n *newcomer) warnOfUncopied(ctx context.Context) error {
 	return nil
 }
 
+// announceRemovals is the part of a plan that names what push will remove on a node.
+func (c *call) announceRemovals(ctx context.Context, conf *config.Config, node string) (*host.Services, error) {
+	scan, err := c.Here.ScanServices(ctx, conf)
+	if err != nil {
+		return nil, err
+	}
+	compared, err := c.On(node).CompareServices(ctx, scan)
+	if err != nil {
+		return nil, err
+	}
+	paths := change.Removals(compared)
+	for _, name := range paths {
+		c.Printf("Note: %s exists only on %s, and will be removed there; a backup is kept.", manifest.Printable(name), node)
+	}
+	c.allowRemovals(node, paths)
+	return compared, nil
+}
+
+func (c *call) allowRemovals(node string, paths []string) {
+	if c.removable == nil {
+		c.removable = map[string][]string{}
+	}
+	c.removable[node] = paths
+}
+
 // push copies the local files of the cluster and of its services to a blank node. The texts of own replace the local ones.
 func (c *call) push(ctx context.Context, node string, own files.Set) error {
-	remarks, err := change.Push(ctx, c.Session, node, own)
+	remarks, err := change.Push(ctx, c.Session, node, own, c.removable[node])
 	for _, text := range remarks {
 		c.Printf("    %s", text)
 	}

@@ -51,6 +51,17 @@ func (r *restoration) readFiles(ctx context.Context) error {
 func (r *restoration) configSteps() []run.Step {
 	job, all := r.everyNode()
 	whole, nodes := &storage.State{Job: job}, change.List(r.Reached())
+	install := "Install the configuration of the backup on " + nodes + "."
+	var same []string
+	for _, w := range r.conf.Ext.Same {
+		same = append(same, w.Text)
+	}
+	if peers := r.Reached()[1:]; len(same) > 0 && len(peers) > 0 { // The files are not here yet, so they cannot be compared.
+		install += " Files in " + change.List(same) + " that " + r.Local + " lacks are removed on " + change.List(peers) + "; a backup is kept."
+		for _, node := range peers {
+			r.allowRemovals(node, same)
+		}
+	}
 	steps := []run.Step{
 		{Text: "On " + nodes + ", stop and disable the services, and mark any data that they have as stale.", Run: func(ctx context.Context) error {
 			if err := r.perform(ctx, whole, storage.Hold, all...); err != nil {
@@ -63,7 +74,7 @@ func (r *restoration) configSteps() []run.Step {
 			}
 			return r.save(ctx, storage.Claimed)
 		}},
-		{Text: "Install the configuration of the backup on " + nodes + ".", Run: r.installFiles},
+		{Text: install, Run: r.installFiles},
 		{Text: "Check the configuration, and ask each fence device for its status. No node is fenced.", Run: func(ctx context.Context) error {
 			if err := r.examine(ctx); err != nil { // What the units of the backup need is known only now.
 				return err
