@@ -118,8 +118,9 @@ func (d *Daemon) startScripts() error {
 		Log: d.logScript, Debug: d.secrets.Writer(scriptOutput(d.conf.HA.Log.DebugFile)),
 		StartTimeout: ext.StartTimeout, StopTimeout: ext.StopTimeout, FenceTimeout: ext.StonithTime,
 		Emergency: d.emergency.Act, Start: d.launcher.Script, BeforeRelease: d.links.CloseConnections,
-		Hung:      func(calls []resource.HungCall) { d.loop.Post(resources.HungCalls(d.conf.HA.Node, calls)) },
-		KillAfter: func(r resource.Resource) time.Duration { return d.monitors.KillAfter(r) },
+		Hung:          func(calls []resource.HungCall) { d.loop.Post(resources.HungCalls(d.conf.HA.Node, calls)) },
+		KillJobsAfter: func(r resource.Resource) time.Duration { return d.monitors.KillJobsAfter(r) },
+		KillAfter:     func(r resource.Resource) time.Duration { return d.monitors.KillAfter(r) },
 	}
 	if n, err := strconv.Atoi(proc.Getenv(env, "HA_STOPRETRYMAX")); err == nil {
 		if o.StopRetryMax = n; n == 0 {

@@ -17,6 +17,7 @@ func (r *Runner) CompleteGroup(ctx context.Context, g Group, more []Resource, o 
 	r.log(entityRM, "info", "Completing resource group: "+g.Words())
 	seq := r.newSequence(more, r.o.HaDir, env, false)
 	for i, res := range more {
+		r.followStamps(ctx, g, res)
 		run, started := seq.take(ctx, i)
 		if started {
 			out.Started++
@@ -25,7 +26,7 @@ func (r *Runner) CompleteGroup(ctx context.Context, g Group, more []Resource, o 
 			continue
 		}
 		out.OK, out.Failed, out.Result, out.Part = false, res, run, i
-		r.release(context.WithoutCancel(ctx), Group{Node: g.Node, Resources: []Resource{res}}, r.o.HaDir, env)
+		r.release(context.WithoutCancel(ctx), Group{Node: g.Node, Resources: []Resource{res}}, r.o.HaDir, env, nil)
 		break
 	}
 	return out

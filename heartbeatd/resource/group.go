@@ -26,6 +26,8 @@ type GroupOptions struct {
 	Held bool
 	// Stopped: the caller has no reason to believe that anything of the group runs here.
 	Stopped bool
+	// BeforeStop is called before each resource that GiveGroup stops. It may be nil.
+	BeforeStop func(Resource)
 }
 
 // GroupResult is the end of a group operation.
@@ -65,6 +67,7 @@ func (r *Runner) TakeGroup(ctx context.Context, g Group, o GroupOptions) GroupRe
 	out.OK = true
 	seq := r.newSequence(g.Resources, dir, env, o.Stopped)
 	for i, res := range g.Resources {
+		r.followStamps(ctx, g, res)
 		endBoost := r.boostStart(g, i)
 		run, started := seq.take(ctx, i)
 		endBoost()
@@ -84,7 +87,7 @@ func (r *Runner) TakeGroup(ctx context.Context, g Group, o GroupOptions) GroupRe
 		}
 		r.log(entityRM, "CRIT", "Giving up resources due to failure of "+res.Word)
 		// What has begun must not stay: the release runs even if ctx has ended.
-		give := r.release(context.WithoutCancel(ctx), g, dir, env)
+		give := r.release(context.WithoutCancel(ctx), g, dir, env, nil)
 		out.GaveUp, out.StopFailed = true, give.StopFailed
 		out.Err = ctx.Err()
 		break
@@ -136,19 +139,23 @@ func (r *Runner) GiveGroup(ctx context.Context, g Group, o GroupOptions) GroupRe
 	if o.BelowHarc {
 		dir += "/"
 	}
-	out := r.release(ctx, g, dir, r.env(dir, o.Env))
+	out := r.release(ctx, g, dir, r.env(dir, o.Env), o.BeforeStop)
 	out.Duration = time.Since(begin)
 	return out
 }
 
-func (r *Runner) release(ctx context.Context, g Group, dir string, env []string) GroupResult {
+func (r *Runner) release(ctx context.Context, g Group, dir string, env []string, before func(Resource)) GroupResult {
 	out := GroupResult{Group: g, OK: true}
 	r.log(entityRM, "info", "Releasing resource group: "+g.Words())
 	for _, res := range slices.Backward(g.Resources) {
+		if before != nil {
+			before(res)
+		}
 		if r.o.BeforeRelease != nil {
 			r.o.BeforeRelease(res)
 		}
 		run, err := r.stopOne(ctx, res, dir, env)
+		r.saveStamps(ctx, g, res)
 		if err != nil {
 			out.OK, out.Failed, out.Result, out.Err = false, res, run, err
 			return out

@@ -78,6 +78,9 @@ type Options struct {
 	// return zero, which leaves that to systemd.
 	KillAfter func(Resource) time.Duration
 
+	// KillJobsAfter is the same for the jobs that the timers, sockets and path units of a resource have started.
+	KillJobsAfter func(Resource) time.Duration
+
 	// Prepare sees every command just before it is started: reset of scheduling
 	// and niceness, credentials. It may set SysProcAttr fields but not Setpgid.
 	Prepare func(*exec.Cmd)

@@ -2,6 +2,7 @@ package resource
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -105,7 +106,8 @@ func (r *Runner) pauseTriggers(ctx context.Context, unit string) (stopped []stri
 	if !slices.ContainsFunc(r.lastSeen(unit), isTrigger) {
 		return nil, nil, nil
 	}
-	for range 4 { // A job may begin or end at any step.
+	for round := range 8 { // A job may begin or end at any step.
+		pace.Sleep(ctx, time.Duration(round/2)*20*time.Millisecond)
 		var armed []string
 		if armed, err = r.armedTriggers(ctx, unit); len(armed) > 0 {
 			stopped, err = append(stopped, armed...), fmt.Errorf("%s has not stopped", armed[0])
@@ -128,13 +130,27 @@ func (r *Runner) armedTriggers(ctx context.Context, unit string) ([]string, erro
 	})), err
 }
 
+// jobCgroups fails if a job cannot be frozen, and ends that job so that the next call can succeed.
 func (r *Runner) jobCgroups(ctx context.Context, unit string) ([]freezer.Target, error) {
 	jobs, err := r.activeJobs(ctx, unit)
-	if err == nil {
-		jobs, err = r.withProcesses(jobs, systemd.Unit.Stopped)
-	}
 	if err != nil || len(jobs) == 0 {
 		return nil, err
+	}
+	var obstacles error
+	for _, job := range jobs {
+		alone, err := r.withProcesses([]systemd.Unit{job}, systemd.Unit.Stopped)
+		if err != nil { // It waits for its turn or for a restart, or has exited.
+			r.log(entityRM, "WARN", "stopping "+job.ID+", because it cannot be frozen")
+			_, _ = r.systemctl(ctx, "stop", "--no-block", "--job-mode=ignore-dependencies", "--", job.ID)
+		} else if _, err = r.cgroupsOf(ctx, alone, nil); errors.Is(err, freezer.ErrEscaped) {
+			r.log(entityRM, "WARN", "killing "+job.ID+": "+err.Error())
+			cgroup, _ := r.host.Cgroup(job.Cgroup)
+			freezer.KillTree(append(cgroup.Processes(), job.MainPID))
+		}
+		obstacles = errors.Join(obstacles, err)
+	}
+	if obstacles != nil {
+		return nil, obstacles
 	}
 	return r.cgroupsOf(ctx, jobs, nil)
 }

@@ -3,6 +3,7 @@ package resource
 import (
 	"strings"
 	"testing"
+	"time"
 )
 
 const runningJob = "LoadState=loaded\nType=oneshot\nActiveState=activating\nSubState=start\nControlGroup=/mail.service\n"
@@ -85,5 +86,28 @@ func TestPauseStopsTheTriggerAndFreezesItsJob(t *testing.T) {
 	resume, err := e.r.PauseGroup(t.Context(), group("node1", "jobs.timer"), GroupOptions{})
 	if _ = resume(); err == nil {
 		t.Error("a timer that can still fire counts as paused")
+	}
+}
+
+func TestPauseStopsAJobThatCannotBeFrozen(t *testing.T) {
+	for _, state := range []string{"ActiveState=activating\nSubState=auto-restart", "ActiveState=active\nSubState=exited"} {
+		e := withTimer(t, "active")
+		e.unit("mail.service", "LoadState=loaded\nType=oneshot\n"+state+"\n")
+		e.pauseFreezes("jobs.timer")
+		if got := read(t, e.dir+"/systemd/mail.service"); !strings.Contains(got, "=inactive") {
+			t.Errorf("the job is left as %s", got)
+		}
+	}
+}
+
+func TestJobIsKilledWhenItsGroupMustRecover(t *testing.T) {
+	for _, script := range []string{"state $u deactivating", "(exit 4)"} { // The second refuses its stop.
+		e := withTimer(t, "active")
+		e.r.o.StopTimeout = 10 * time.Second
+		e.r.o.KillJobsAfter = func(Resource) time.Duration { return 50 * time.Millisecond }
+		e.unit("mail.service.stop", "if grep -q '^kill --signal=KILL mail' $CALLS; then state $u inactive; else "+script+"; fi")
+		if res := e.r.GiveGroup(t.Context(), group("node1", "jobs.timer"), GroupOptions{}); !res.OK {
+			t.Errorf("%s: %+v", script, res)
+		}
 	}
 }

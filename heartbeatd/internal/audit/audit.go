@@ -86,6 +86,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 		a.checkData(s)
 		a.checkCertificates(s, time.Now())
 		a.checkRenewal(s)
+		a.checkTimers(s)
 		a.checkRedis(s)
 		a.checkMySQL(s)
 		a.checkSafeguards(s)

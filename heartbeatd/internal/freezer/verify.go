@@ -1,12 +1,14 @@
 package freezer
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"example.org/classicha.git/internal/proc"
 )
@@ -35,10 +37,27 @@ func (h Host) CheckContained(cgroups []Target, mainPIDs []int) error {
 		name, _, _ = strings.Cut(name, "\n")
 		contains := func(t Target) bool { return strings.HasPrefix(filepath.Join(h.Cgroups, name)+"/", string(t)+"/") }
 		if !slices.ContainsFunc(cgroups, contains) && alive(pid) {
-			return fmt.Errorf("process %d (%s) has left the cgroup of its service for %s, and cannot be frozen", pid, strings.TrimSpace(procFile(pid, "comm")), name)
+			return fmt.Errorf("process %d (%s) has left the cgroup of its service for %s, and %w", pid, strings.TrimSpace(procFile(pid, "comm")), name, ErrEscaped)
 		}
 	}
 	return nil
+}
+
+// ErrEscaped is a result of CheckContained.
+var ErrEscaped = errors.New("cannot be frozen")
+
+// KillTree kills processes and all their descendants, in whatever cgroup. Each is stopped first, so that it starts no other.
+func KillTree(pids []int) {
+	var all []int
+	for queue := slices.Clone(pids); len(queue) > 0; queue = queue[1:] {
+		if pid := queue[0]; pid > 1 && !slices.Contains(all, pid) {
+			_ = syscall.Kill(pid, syscall.SIGSTOP) // It may have ended.
+			all, queue = append(all, pid), append(queue, children(pid)...)
+		}
+	}
+	for _, pid := range all {
+		_ = syscall.Kill(pid, syscall.SIGKILL)
+	}
 }
 
 func children(pid int) (pids []int) {

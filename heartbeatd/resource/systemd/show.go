@@ -52,6 +52,7 @@ type Unit struct {
 	RequiredBy  []string // those that cannot do without it
 	TriggeredBy []string // sockets, timers and the like that start it
 	Triggers    []string // the services and targets that it starts, if it is a socket, a timer or a path unit
+	Persistent  bool     // It is a timer that makes up for a missed run.
 	Source      string   // what a generator made it of: an init script, /etc/fstab, ...
 
 	StartTimeout time.Duration // TimeoutStartUSec; 0 means none
@@ -133,6 +134,8 @@ func (u *Unit) set(name, value string) {
 		u.TriggeredBy = strings.Fields(value)
 	case "Triggers":
 		u.Triggers = slices.DeleteFunc(strings.Fields(value), func(name string) bool { return path.Ext(name) != ".service" && path.Ext(name) != ".target" })
+	case "Persistent":
+		u.Persistent = value == "yes"
 	case "ConditionResult":
 		u.unmet = value == "no"
 	case "ConditionTimestampMonotonic":

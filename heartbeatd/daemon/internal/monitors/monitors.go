@@ -49,7 +49,7 @@ type Deps struct {
 	View    func() *cluster.View                                                           // It returns nil at first.
 }
 
-// Set belongs to the main loop, except for KillAfter and Obstacles.
+// Set belongs to the main loop, except for KillAfter, KillJobsAfter and Obstacles.
 type Set struct {
 	Deps
 	prober   *probe.Prober
@@ -68,6 +68,7 @@ type watched struct {
 	dropped bool
 
 	killAfter atomic.Int64 // The running job kills the resource after this time.Duration, unless it is 0.
+	jobBegan  atomic.Pointer[time.Time]
 }
 
 // New returns a Set without monitors.
@@ -195,6 +196,21 @@ func (s *Set) KillAfter(res resource.Resource) time.Duration {
 	return 0
 }
 
+// KillJobsAfter implements resource.Options.KillJobsAfter. A job may be waiting for the service that has failed, so all jobs
+// of a group together get the shortest time after which one of its services would be killed.
+func (s *Set) KillJobsAfter(res resource.Resource) (left time.Duration) {
+	const atLeast = 500 * time.Millisecond
+	for _, w := range s.watched {
+		inGroup := slices.ContainsFunc(s.Groups[w.Group].Resources, func(r resource.Resource) bool { return r.Word == res.Word })
+		if limit := time.Duration(w.killAfter.Load()); limit > 0 && inGroup {
+			if own := max(limit-time.Since(*w.jobBegan.Load()), atLeast); left == 0 || own < left {
+				left = own
+			}
+		}
+	}
+	return left
+}
+
 // Cancel ends a check.
 func (s *Set) Cancel(id uint64) {
 	for _, w := range s.watched {
@@ -212,6 +228,7 @@ func (s *Set) BeginJob(a cluster.Run) (wait func()) {
 		if !slices.Contains(a.Groups, w.Group) {
 			continue
 		}
+		w.jobBegan.Store(new(time.Now()))
 		w.killAfter.Store(int64(a.KillAfter[i]))
 		if w.dropped {
 			canceled = append(canceled, w.turn)

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/synhold"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/proc"
@@ -188,10 +189,17 @@ func (j *job) take(ctx context.Context, i int) resource.GroupResult {
 
 func (j *job) give(ctx context.Context, i int) resource.GroupResult {
 	g := j.Groups[i]
-	defer j.clients.Stop(ctx, g)()
+	o, held := j.options, false
+	endHold := func() {}
+	defer func() { endHold() }()
+	o.BeforeStop = func(res resource.Resource) { // A job can need long to stop, and clients are served meanwhile.
+		if !held && !services.IsJobTrigger(res.Word) {
+			held, endHold = true, j.clients.Stop(ctx, g)
+		}
+	}
 	j.Addresses.End(i)
 	j.Announcer.Remove(addresses.Of(g)...)
-	res, state := j.Runner.GiveGroup(context.WithoutCancel(ctx), g, j.options), cluster.GroupStopped
+	res, state := j.Runner.GiveGroup(context.WithoutCancel(ctx), g, o), cluster.GroupStopped
 	if !res.OK {
 		state = cluster.GroupStuck
 	}

@@ -88,7 +88,7 @@ func (h *Holder) addresses(g resource.Group) []netip.Addr {
 
 func lastService(g resource.Group) string {
 	for _, r := range slices.Backward(g.Resources) {
-		if spec := r.Spec(); spec.Kind == catalog.Service {
+		if spec := r.Spec(); spec.Kind == catalog.Service && !services.IsJobTrigger(r.Word) {
 			return spec.Name
 		}
 	}

@@ -17,9 +17,11 @@ import (
 )
 
 const usage = `usage: hb_service check|layout|prepare RESOURCE
+       hb_service stamp TIMER MOUNT-POINT
   check    ask the running service in its own protocol; the exit codes are those of a Nagios plugin
   layout   print its data directories, configuration and monitor line as JSON
   prepare  change its settings so that it can run on a mirror
+  stamp    make the last run of a persistent timer the same on this node and on a file system of its group
 `
 
 // The results of a check. The first four are the exit codes of a Nagios plugin.
@@ -50,6 +52,9 @@ func Main(args []string, confDir, runDir string, stdout, stderr io.Writer) int {
 		_, _ = fmt.Fprint(stdout, usage)
 		return 0
 	}
+	if len(args) == 3 && args[0] == "stamp" {
+		return finish(stderr, shareStamp(args[1], args[2]))
+	}
 	if len(args) != 2 || args[1] == "" || !slices.Contains([]string{"check", "layout", "prepare"}, args[0]) {
 		_, _ = fmt.Fprint(stderr, usage)
 		return unknown
@@ -67,6 +72,10 @@ func Main(args []string, confDir, runDir string, stdout, stderr io.Writer) int {
 	default:
 		err = prepare(context.Background(), host, word)
 	}
+	return finish(stderr, err)
+}
+
+func finish(stderr io.Writer, err error) int {
 	if err != nil {
 		_, _ = fmt.Fprintf(stderr, "hb_service: %v\n", err)
 		return 1

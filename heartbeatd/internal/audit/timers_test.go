@@ -1,0 +1,22 @@
+package audit
+
+import "testing"
+
+func TestPersistentTimerNeedsAMirror(t *testing.T) {
+	for line, want := range map[string][]string{
+		onMirror + "daily.timer": nil,
+		"serv-a hourly.timer":    nil,
+		"serv-a daily.timer":     {"WARN can run again"},
+		"serv-a jobs.target":     {"WARN daily.timer has Persistent=true"},
+		"serv-a daily.timer Filesystem::/dev/drbd0::/srv::ext4": {"WARN put the timer after"},
+	} {
+		h, c := scenario{haresources: line, units: map[string]Unit{
+			"daily.timer": {"Persistent": "yes"}, "hourly.timer": {"Persistent": "no"}, "jobs.target": {"ConsistsOf": "hourly.timer daily.timer"},
+		}}.host(t)
+		a := h.newAudit(c)
+		for _, s := range a.services() {
+			a.checkTimers(s)
+		}
+		expect(t, a.found, want...)
+	}
+}
