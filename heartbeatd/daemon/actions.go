@@ -117,7 +117,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.StopClients:
 			d.clients.Stop()
 		case cluster.DisarmWatchdog:
-			d.watchdog.Device().Disarm()
+			d.releaseWatchdog(actions)
 		case cluster.QuorumTaken:
 			d.tiebreaker.Adopt()
 			d.watchdog.LogExtraWait()

@@ -142,3 +142,30 @@ func TestNoQuorumStopWithAWatchdogThatRefusesItsTimeout(t *testing.T) {
 		})
 	})
 }
+
+func TestReloadDisarmsOnlyAWatchdogThatChanges(t *testing.T) {
+	for edit, disarmed := range map[string]bool{"hopfudge 2": false, "": true} {
+		hub, ext := mediatest.NewHub(1), "no_quorum stop\nwitness "+silentWitness(t)+"\n"
+		a, b := newTestNode(t, hub, "node1"), newTestNode(t, hub, "node2")
+		a.peer, b.peer = b, a
+		line := "watchdog " + a.paths.Conf + "/watchdog\n"
+		a.write("watchdog", "", 0o600)
+		a.rewrite("ha.cf", func(s string) string { return s + line })
+		a.write("haext.cf", ext, 0o644)
+		b.write("haext.cf", ext, 0o644)
+		a.boot(options{})
+		b.boot(options{})
+		a.until("a stable cluster", func() bool { return a.view().Stable })
+		a.rewrite("ha.cf", func(s string) string {
+			if edit == "" {
+				return strings.Replace(s, line, "watchdog /dev/null\n", 1)
+			}
+			return s + edit + "\n"
+		})
+		a.hangup()
+		a.end()
+		if got := strings.Contains(a.log(), "Successful watchdog 'V' write"); got != disarmed {
+			t.Errorf("after the edit %q, the watchdog was disarmed: %t", edit, got)
+		}
+	}
+}

@@ -19,6 +19,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/watch"
 	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/wording"
 )
@@ -31,6 +32,7 @@ type configInUse struct {
 	files          reload.Tracker
 	reloading      sync.Mutex // held by the reloader
 	reloadAccepted atomic.Bool
+	keepsWatchdog  atomic.Bool // The accepted reload changes neither the program, nor the watchdog, nor no_quorum stop.
 }
 
 // reload reads again what has changed (SIGHUP, heartbeat-config 6): ha.cf, haresources
@@ -59,7 +61,7 @@ func (d *Daemon) reloadNow() error {
 	default:
 		return d.reloadKeys(is)
 	}
-	source, err := d.usable()
+	next, source, err := d.usable()
 	if err != nil {
 		return err
 	}
@@ -68,6 +70,8 @@ func (d *Daemon) reloadNow() error {
 		return err
 	}
 	d.inUse.source.Store(source)
+	device := reliedWatchdog(d.conf)
+	d.inUse.keepsWatchdog.Store(device != "" && reliedWatchdog(next) == device && isOwnImage(executable()))
 	d.inUse.reloadAccepted.Store(true)
 	d.loop.Call(d.service.Reloading)
 	d.loop.Post(cluster.Reload{})
@@ -79,7 +83,7 @@ func saysNotStarted(l config.LogLine) bool {
 }
 
 // usable checks the files as a start would, and logs what is wrong. It returns what it has checked, or the first error.
-func (d *Daemon) usable() (*configSource, error) {
+func (d *Daemon) usable() (*config.Config, *configSource, error) {
 	d.log.Infof("Checking the changed configuration before it is used.")
 	next, found := load(d.paths.Conf)
 	lines, ok := config.StartLog(found)
@@ -99,7 +103,7 @@ func (d *Daemon) usable() (*configSource, error) {
 		}
 	}
 	if ok {
-		return next.source, d.approve(next.Config, next.source)
+		return next.Config, next.source, d.approve(next.Config, next.source)
 	}
 	reason := ""
 	for _, l := range lines {
@@ -111,7 +115,28 @@ func (d *Daemon) usable() (*configSource, error) {
 		}
 	}
 	d.log.Errorf("The changed configuration has errors: heartbeat keeps its current configuration.")
-	return nil, errors.New(cmp.Or(reason, "the changed configuration has errors"))
+	return nil, nil, errors.New(cmp.Or(reason, "the changed configuration has errors"))
+}
+
+func reliedWatchdog(c *config.Config) string {
+	if extOf(c).Quorum.Policy != quorum.Stop {
+		return ""
+	}
+	return c.HA.Watchdog
+}
+
+// releaseWatchdog carries out cluster.DisarmWatchdog, which is one of actions. The peer relies on the reset of a daemon that
+// hangs in a reload too. So the device stays armed if the same program is going to feed it again.
+func (d *Daemon) releaseWatchdog(actions []cluster.Action) {
+	reloads := slices.ContainsFunc(actions, func(a cluster.Action) bool {
+		_, is := a.(cluster.Reexec)
+		return is
+	})
+	if reloads && d.inUse.keepsWatchdog.Load() {
+		d.watchdog.Device().HandOver()
+	} else {
+		d.watchdog.Device().Disarm()
+	}
 }
 
 func (d *Daemon) reloadKeys(is map[string]time.Time) error {

@@ -135,6 +135,18 @@ func TestWatchdogs(t *testing.T) {
 			g.hang()
 		})
 	}
+	t.Run("reload", func(t *testing.T) {
+		g := bootResetGuest(t, "-device i6300esb", "i6300esb")
+		g.startWithWatchdog("i6300ESB")
+		g.awaitLog("Local status now set to: 'active'", 1)
+		g.sh("hb --ask off node2 force; echo >>/etc/ha.d/ha.cf; heartbeat -r")
+		g.awaitLog("Using watchdog device: /dev/watchdog", 2)
+		g.wantRunning(12*time.Second, "a reload")
+		// The daemon is stopped when it has closed the device, and has not opened it again.
+		g.sh(`pid=$(cat /run/heartbeat.pid); fd=$(find /proc/$pid/fd -lname /dev/watchdog); echo >>/etc/ha.d/ha.cf; kill -HUP $pid
+			timeout 30 sh -c "while [ $fd -ef /dev/watchdog ]; do :; done; kill -STOP $pid"; [ -z "$(find /proc/$pid/fd -lname /dev/watchdog)" ]`)
+		g.wantReset(takeover+2*time.Second, "a hang during a reload")
+	})
 	t.Run("deadTCO", func(t *testing.T) {
 		g := bootResetGuest(t, "-global ICH9-LPC.noreboot=true", "lpc_ich iTCO_wdt softdog")
 		g.startWithWatchdog("iTCO_wdt")

@@ -48,7 +48,7 @@ func (d *drill) update(next feed, log Logger) {
 // Info fails unless the device is open and accepts writes.
 func (f *Feeder) Info() (Info, error) {
 	switch {
-	case !f.Armed() || f.disarmed:
+	case !f.Armed() || f.ending:
 		return Info{}, errors.New(`no watchdog is open; ha.cf needs a watchdog line, and "hb check" tests the device`)
 	case f.Stalled():
 		return Info{}, errors.New(writesFail)

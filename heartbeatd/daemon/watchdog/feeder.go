@@ -28,7 +28,7 @@ type Feeder struct {
 	main, backstop *writer // They are nil until the devices may be opened.
 	fixed          time.Duration
 	deadline       deadlineFile
-	disarmed       bool
+	ending         bool // The next daemon inherits no deadline.
 	drill          drill
 }
 
@@ -124,7 +124,7 @@ func (f *Feeder) Feed(within time.Duration) {
 	if f == nil {
 		return
 	}
-	if !f.disarmed {
+	if !f.ending {
 		f.deadline.write(f.o.Path, within, f.fixed)
 	}
 	if f.main == nil {
@@ -146,11 +146,19 @@ func (f *Feeder) Disarm() {
 	if f == nil || f.main == nil {
 		return
 	}
-	f.EndDrill()
-	f.disarmed = true
-	f.deadline.write(f.o.Path, 0, f.fixed)
+	f.HandOver()
 	offer(f.main.disarm, struct{}{})
 	offer(f.backstop.disarm, struct{}{})
+}
+
+// HandOver takes the place of Disarm if the next incarnation is certain to open the same devices. They stay armed.
+func (f *Feeder) HandOver() {
+	if f == nil || f.main == nil {
+		return
+	}
+	f.EndDrill()
+	f.ending = true
+	f.deadline.write(f.o.Path, 0, f.fixed)
 }
 
 // Close completes a Disarm, and ends the feeding. With restart, the next incarnation continues it.
@@ -163,7 +171,7 @@ func (f *Feeder) Close(restart bool) {
 		return
 	}
 	end := (*Device).Leave
-	if restart {
+	if restart && f.ending {
 		end = (*Device).awaitSuccessor
 	}
 	f.main.end <- end
@@ -172,7 +180,7 @@ func (f *Feeder) Close(restart bool) {
 }
 
 func (d *Device) awaitSuccessor() {
-	if d.Armed() && d.leaving {
+	if d.Armed() {
 		_ = d.setTimeout(d.usual + restartSeconds) // After a refusal, the usual time has to do.
 	}
 }

@@ -154,6 +154,22 @@ func TestStopAndReloadDisarmBothDevices(t *testing.T) {
 	})
 }
 
+func TestReloadThatKeepsTheDevicesArmed(t *testing.T) {
+	eachChip(t, func(_ *testing.T, s *server) {
+		reload := func() {
+			s.start()
+			s.work(second, time.Now().Add(8*second))
+			s.HandOver()
+			s.end(true)
+		}
+		reload()
+		time.Sleep(7 * second)
+		s.wantRunning()
+		reload()
+		s.hang(time.Now().Add(10 * second))
+	})
+}
+
 func TestSlowReloadWithNoWayOut(t *testing.T) {
 	onServer(t, chip{identity: softdog, expiries: 1, noWayOut: true}, func(_ *testing.T, s *server) {
 		s.start()

@@ -75,6 +75,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	a.checkTLS(time.Now())
 	a.checkSnapshots()
 	a.checkBackups()
+	a.checkCables()
 	a.checkCron()
 	for _, f := range a.filesystems {
 		a.checkHiddenData(f)

@@ -168,6 +168,9 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 	default:
 		steps = slices.Concat(c.revive(v, g), steps, []run.Step{c.awaitGroup(v.Node, g, "is healthy", isHealthy)})
 	}
+	if stopped && len(conf.HA.Nodes) > 1 && slices.ContainsFunc(v.Mirrors, func(m cluster.MirrorView) bool { return m.Group == g.Key }) {
+		c.Printf("Note: If the nodes are shut down while group %s is stopped, it can be started again only when both are back, because neither knows whether its copy is the newer one.", g.Label())
+	}
 	return c.Do(ctx, steps)
 }
 
@@ -270,11 +273,20 @@ func isHealthy(g cluster.GroupView) bool {
 	return g.State == "running" && len(g.Absent) == 0 && slices.Contains([]cluster.CheckResult{"", cluster.CheckNone, cluster.CheckPassed}, g.Check)
 }
 
+// slowStop is the time after which a stop gets slowStopAdvice.
+const slowStop = 20 * time.Second
+
+// slowStopAdvice explains a planned stop that takes long. No kill= applies to it, because a checkpoint looks like a hang.
+func slowStopAdvice(g cluster.GroupView) string {
+	return fmt.Sprintf(`, where systemd gives each service its TimeoutStopSec, as for a long checkpoint. `+
+		`On %s, "systemctl list-units --state=deactivating" names the service; if it hangs, end it with "systemctl kill -s KILL UNIT"`, cmp.Or(g.Owner, "its node"))
+}
+
 // awaitGroup waits as long as something happens to the group.
 func (c *call) awaitGroup(node string, group cluster.GroupView, goal string, reached func(cluster.GroupView) bool) run.Step {
 	const idleTime = 30 * time.Second
 	return run.Step{Text: "Wait until group " + group.Label() + " " + goal + ".", Run: func(ctx context.Context) error {
-		active := time.Now()
+		active, began := time.Now(), time.Now()
 		return c.AwaitView(ctx, node, groupTime, func(v cluster.View) (string, error) {
 			g, found := groupIn(v, group)
 			if !found {
@@ -283,6 +295,9 @@ func (c *call) awaitGroup(node string, group cluster.GroupView, goal string, rea
 			state := fmt.Sprintf("group %s is %s on %s", g.Label(), g.State, cmp.Or(g.Owner, "all nodes"))
 			if g.Check == cluster.CheckPending {
 				state += ", but has not passed its check yet"
+			}
+			if g.State == "stopping" && time.Since(began) > slowStop {
+				state += slowStopAdvice(g)
 			}
 			switch {
 			case reached(g):
