@@ -54,7 +54,7 @@ func TestJobStates(t *testing.T) {
 	needSystemd(t)
 	f := &fresh{machines.NewSite(t, freshImage(t), machines.SiteOptions{Witness: true}), t}
 	defer f.Report("job-states")
-	const idle = "rm -f /run/ticks && sleep 2 && test ! -e /run/ticks"
+	const idle, ok = "rm -f /run/ticks && sleep 2 && test ! -e /run/ticks", "timeout 60 hb status --wait"
 	const await = `await() { timeout ${2:-60} sh -c "until $1; do sleep 0.2; done" || { echo "never: $1"; exit 1; }; }; `
 	units, timers, inStates, paused := jobPrograms, "", await, await
 	for i, j := range jobStates {
@@ -70,28 +70,28 @@ func TestJobStates(t *testing.T) {
 	f.expect("serv-b", units+"systemctl daemon-reload", 0, "")
 	f.expect("serv-a", units+"systemctl daemon-reload; systemctl start notes", 0, "")
 	f.expect("serv-a", `hb init --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12 --replication=serv-a=198.51.100.11 --replication=serv-b=198.51.100.12 \
-		--vip=192.0.2.10/24 --disk=/dev/sdb:/srv/notes --service=notes --apply -y && hb witness witness -y && hb status --wait`, 0, "")
+		--vip=192.0.2.10/24 --disk=/dev/sdb:/srv/notes --service=notes --apply -y &&
+		sed -i 's/^drill .*/drill all auto=no\nproofs_exclude 192.0.2.10/' /etc/ha.d/haext.cf && hb apply -y && hb witness witness -y && `+ok, 0, "")
 
 	f.expect("client", snapshot+`snapshot >/tmp/before
 		for verb in 'check --peer=all' 'add other -n' 'remove notes -n' 'move notes -n' 'stop notes -n' 'restart notes -n' 'apply -n' 'undo -n' 'tune -n' 'rekey -n' \
 			'rolling -n -- true' 'witness witness -n' 'node remove serv-b -n' 'disk grow notes -n' status timeline; do ssh serv-a hb $verb </dev/null; done
 		ssh serv-b hb drill --standby && snapshot | diff /tmp/before -`, 0, "")
 
-	f.expect("serv-a", `sed -i '/^serv-a/s/$/ count.timer/' /etc/ha.d/haresources && hb apply -y && for i in $(seq 10); do hb move notes -y --force && sleep 2 || exit; done
+	f.expect("serv-a", `sed -i '/^serv-a/s/$/ count.timer/' /etc/ha.d/haresources && hb apply -y && for i in $(seq 10); do timeout 60 hb move notes -y --force && sleep 2 || exit; done
 		[ $(wc -l </srv/notes/runs) -ge 3 ] && seq $(sed -n '1p;$p' /srv/notes/runs) | diff - /srv/notes/runs`, 0, "")
 
 	f.expect("serv-a", `sed -i '/^serv-a/s/$/`+timers+`/' /etc/ha.d/haresources
-		sed -i 's/^drill .*/drill all auto=no/' /etc/ha.d/haext.cf
 		echo 'monitor notes interval=1s kill=3s /usr/bin/test ! -e /run/hung' >>/etc/ha.d/haext.cf; hb apply -y && `+"{ "+inStates+"; }", 0, "")
 	cables := "the client cable of serv-a is X and the replication cable of serv-a is X and the management cable of serv-a is X"
 	cables += " and " + strings.ReplaceAll(cables, "serv-a", "serv-b")
 	noError(t, f.Event(strings.ReplaceAll(cables, "X", "pulled")))
 	f.expect("serv-a", await+`await 'journalctl -t heartbeat | grep "paused in"'; `+paused+idle+" && ! systemctl list-jobs | grep queued", 0, "")
 	noError(t, f.Event(strings.ReplaceAll(cables, "X", "plugged in")))
-	f.expect("serv-a", await+"await 'test -e /run/ticks' && hb status --wait && { "+inStates+"; }", 0, "")
+	f.expect("serv-a", await+"await 'test -e /run/ticks' && "+ok+" && { "+inStates+"; }", 0, "")
 
 	// Each job would delay the restart by an hour.
-	f.expect("serv-a", await+"touch /run/hung; await 'test ! -e /run/hung' 120 && hb cleanup && hb status --wait && { "+inStates+"; }", 0, "")
+	f.expect("serv-a", await+"touch /run/hung; await 'test ! -e /run/hung' 120 && hb cleanup && "+ok+" && { "+inStates+"; }", 0, "")
 
-	f.expect("serv-a", "(sleep 25; touch /run/finish) & hb move notes -y --force && rm /run/finish && "+idle, 0, "systemctl kill -s KILL")
+	f.expect("serv-a", "(sleep 25; touch /run/finish) & timeout 90 hb move notes -y --force && rm /run/finish && "+idle, 0, "systemctl kill -s KILL")
 }
