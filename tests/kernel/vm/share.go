@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/internal/testkit"
@@ -34,6 +35,11 @@ func (m *Machine) shareFiles(console *os.File) ([]string, error) {
 	path := filepath.Join(m.dir, fmt.Sprintf("fs%d", m.n))
 	_ = os.Remove(path)
 	cmd := exec.Command("nice", "-n", "10", virtiofsd(), "--socket-path="+path, "-o", "source=/,cache=always,sandbox=chroot", "-f")
+	// The guest's overlay cannot cross a mount point, and later versions announce those by default.
+	const flat = "--no-announce-submounts"
+	if help, _ := exec.Command(virtiofsd(), "--help").Output(); strings.Contains(string(help), flat) { //nolint:noctx // It ends at once.
+		cmd.Args = append(cmd.Args, flat)
+	}
 	cmd.Stdout, cmd.Stderr = console, console
 	if err := m.net.Start(cmd); err != nil {
 		return nil, fmt.Errorf("virtiofsd: %w", err)
