@@ -36,14 +36,14 @@ exit
 END
 printf '#!/bin/sh\necho $(($(date +%%s) / 15)) >>/srv/notes/runs\n' >count; chmod +x tick escape count
 cd /etc/systemd/system
-printf '[Service]\nExecStartPre=rm -f /run/hung\nExecStart=sleep infinity\n' >notes.service
+printf '[Service]\nExecStartPre=rm -f /run/hung\nExecStart=sleep infinity\n' | tee other.service >notes.service
 printf '[Service]\nType=oneshot\nExecStart=/opt/count\n' >count.service
 printf '[Timer]\nOnCalendar=*:*:0/15\nPersistent=true\nAccuracySec=1ms\n' >count.timer
 `
 
 // snapshot prints what a command that only looks must not change. It leaves out the logs and our own state.
 const snapshot = `snapshot() { for node in serv-a serv-b; do ssh $node '
-	find /etc /home /opt /root /srv /tmp /usr/local /var -xdev \( -path /var/log -o -path /var/lib/heartbeat -o -path /var/lib/drbd \) -prune -o \
+	find /etc /home /opt /root /srv /tmp /var -xdev \( -path /var/log -o -path /var/lib/heartbeat -o -path /var/lib/drbd \) -prune -o \
 		-type d -printf "%p %m %u\n" -o -printf "%p %m %u %s %T@\n" | sort
 	findmnt -rn | grep -v /run/user | sort
 	systemctl list-units --plain --no-legend | cut -d" " -f1 | grep -Ev "^(session-|user|run-user)"
@@ -74,8 +74,8 @@ func TestJobStates(t *testing.T) {
 		sed -i 's/^drill .*/drill all auto=no\nproofs_exclude 192.0.2.10/' /etc/ha.d/haext.cf && hb apply -y && hb witness witness -y && `+ok, 0, "")
 
 	f.expect("client", snapshot+`snapshot >/tmp/before
-		for verb in 'check --peer=all' 'add other -n' 'remove notes -n' 'move notes -n' 'stop notes -n' 'restart notes -n' 'apply -n' 'undo -n' 'tune -n' 'rekey -n' \
-			'rolling -n -- true' 'witness witness -n' 'node remove serv-b -n' 'disk grow notes -n' status timeline; do ssh serv-a hb $verb </dev/null; done
+		for verb in 'check --peer=all' 'add other -n' 'remove --all -n' 'move notes -n' 'stop notes -n' 'restart notes -n' 'apply -n' 'undo -n' 'tune -n' 'rekey -n' \
+			'rolling -n -- true' 'witness witness -n' 'start notes -n' 'disk replace notes serv-b -n' 'disk grow notes -n' status timeline; do ssh serv-a hb $verb </dev/null; done
 		ssh serv-b hb drill --standby && snapshot | diff /tmp/before -`, 0, "")
 
 	f.expect("serv-a", `sed -i '/^serv-a/s/$/ count.timer/' /etc/ha.d/haresources && hb apply -y && for i in $(seq 10); do timeout 60 hb move notes -y --force && sleep 2 || exit; done

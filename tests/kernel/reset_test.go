@@ -143,7 +143,7 @@ func TestWatchdogs(t *testing.T) {
 		g.awaitLog("Using watchdog device: /dev/watchdog", 2)
 		g.wantRunning(12*time.Second, "a reload")
 		// The daemon is stopped when it has closed the device, and has not opened it again.
-		g.sh(`pid=$(cat /run/heartbeat.pid); fd=$(find /proc/$pid/fd -lname /dev/watchdog); echo >>/etc/ha.d/ha.cf; kill -HUP $pid
+		g.sh(`read pid </run/heartbeat.pid; fd=$(find /proc/$pid/fd -lname /dev/watchdog); echo >>/etc/ha.d/ha.cf; kill -HUP $pid
 			timeout 30 sh -c "while [ $fd -ef /dev/watchdog ]; do :; done; kill -STOP $pid"; [ -z "$(find /proc/$pid/fd -lname /dev/watchdog)" ]`)
 		g.wantReset(takeover+2*time.Second, "a hang during a reload")
 	})
