@@ -142,9 +142,10 @@ func TestWatchdogs(t *testing.T) {
 		g.sh("hb --ask off node2 force; echo >>/etc/ha.d/ha.cf; heartbeat -r")
 		g.awaitLog("Using watchdog device: /dev/watchdog", 2)
 		g.wantRunning(12*time.Second, "a reload")
-		// The daemon is stopped when it has closed the device, and has not opened it again.
-		g.sh(`read pid </run/heartbeat.pid; fd=$(find /proc/$pid/fd -lname /dev/watchdog); echo >>/etc/ha.d/ha.cf; kill -HUP $pid
-			timeout 30 sh -c "while [ $fd -ef /dev/watchdog ]; do :; done; kill -STOP $pid"; [ -z "$(find /proc/$pid/fd -lname /dev/watchdog)" ]`)
+		// The daemon is stopped when it has closed the device, and has not opened it again. It has a real-time priority too.
+		g.sh(`read pid </run/heartbeat.pid; fd=$(find /proc/$pid/fd -lname /dev/watchdog); echo >>/etc/ha.d/ha.cf; mkfifo /run/silent
+			timeout 30 chrt -f 99 bash -c "kill -HUP $pid; while [ $fd -ef /dev/watchdog ]; do read -t 0.002 <>/run/silent; done; kill -STOP $pid"
+			[ -z "$(find /proc/$pid/fd -lname /dev/watchdog)" ]`)
 		g.wantReset(takeover+2*time.Second, "a hang during a reload")
 	})
 	t.Run("deadTCO", func(t *testing.T) {
