@@ -167,11 +167,12 @@ func testViewsAreNotProbed(t *testing.T) {
 func testPartitionIsNotProbed(t *testing.T) {
 	t.Helper()
 	device := script(t, "udevadm info -rq name /dev/drbd/by-res/r0")
-	script(t, "addpart $1 1 2048 16384; mkfs.ext4 -q -E nodiscard -L partition ${1}p1; udevadm trigger --settle ${1}p1", device)
+	testkit.AddPartition(t, device, 1, 2048, 16384)
+	script(t, "mkfs.ext4 -q -E nodiscard -L partition ${1}p1; udevadm trigger --settle ${1}p1", device)
 	if _, err := os.Lstat("/dev/disk/by-label/partition"); err == nil {
 		t.Error("udev has probed a partition of the device")
 	}
-	script(t, "delpart $1 1", device)
+	testkit.DeletePartition(t, device, 1)
 }
 
 // udevDeviceSize is the disk of 40 MiB without its metadata.

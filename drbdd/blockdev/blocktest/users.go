@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,14 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // TestUsers checks that an open partition and a mapping keep a kernel block device in place, and that the
 // partition is named and goes with the device. kernel is the kernel's node of it. The front end is closed at the end.
 func TestUsers(t *testing.T, f blockdev.FrontEnd, kernel string) {
-	if _, err := exec.LookPath("addpart"); err != nil {
-		t.Skip("addpart is not installed (Debian: util-linux)")
-	}
 	refused := func(want string) {
 		t.Helper()
 		var busy *blockdev.BusyError
@@ -40,9 +37,7 @@ func TestUsers(t *testing.T, f blockdev.FrontEnd, kernel string) {
 		t.Fatal(err)
 	}
 
-	if out, err := exec.Command("addpart", kernel, "1", "2048", "2048").CombinedOutput(); err != nil {
-		t.Fatalf("addpart: %v %s", err, out)
-	}
+	testkit.AddPartition(t, kernel, 1, 2048, 2048)
 	name := filepath.Base(kernel) + "p1"
 	part, err := os.Open("/dev/" + name)
 	if err != nil {

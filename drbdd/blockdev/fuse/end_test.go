@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -17,6 +16,7 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/blocktest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 var cached = bytes.Repeat([]byte("in cache"), 512)
@@ -165,15 +165,10 @@ func TestUsers(t *testing.T) {
 // TestPartitionsOfARecycledDevice: partitions neither come with a recycled loop device nor stay on it.
 func TestPartitionsOfARecycledDevice(t *testing.T) {
 	recycleLoop(t)
-	if _, err := exec.LookPath("addpart"); err != nil {
-		t.Skip("addpart is not installed (Debian: util-linux)")
-	}
 	m := blocktest.NewMem(4 << 20)
 	defer m.Close()
 	first := attach(t, m, options(t))
-	if out, err := exec.Command("addpart", first.Loop(), "2", "4096", "2048").CombinedOutput(); err != nil {
-		t.Fatalf("addpart: %v %s", err, out)
-	}
+	testkit.AddPartition(t, first.Loop(), 2, 4096, 2048)
 	_ = first.s.close() // as after kill -9
 	_ = first.lp.f.Close()
 	first.lp = nil
