@@ -106,6 +106,7 @@ func (r *Runner) pauseTriggers(ctx context.Context, unit string) (stopped []stri
 	if !slices.ContainsFunc(r.lastSeen(unit), isTrigger) {
 		return nil, nil, nil
 	}
+	exited := map[string]bool{}
 	for round := range 8 { // A job may begin or end at any step.
 		pace.Sleep(ctx, time.Duration(round/2)*20*time.Millisecond)
 		var armed []string
@@ -113,7 +114,7 @@ func (r *Runner) pauseTriggers(ctx context.Context, unit string) (stopped []stri
 			stopped, err = append(stopped, armed...), fmt.Errorf("%s has not stopped", armed[0])
 			_, _ = r.systemctl(ctx, append([]string{"stop", "--job-mode=ignore-dependencies", "--"}, armed...)...)
 		} else if err == nil {
-			cgroups, err = r.jobCgroups(ctx, unit)
+			cgroups, err = r.jobCgroups(ctx, unit, exited)
 		}
 		if err == nil {
 			break
@@ -130,8 +131,9 @@ func (r *Runner) armedTriggers(ctx context.Context, unit string) ([]string, erro
 	})), err
 }
 
-// jobCgroups fails if a job cannot be frozen, and ends that job so that the next call can succeed.
-func (r *Runner) jobCgroups(ctx context.Context, unit string) ([]freezer.Target, error) {
+// jobCgroups fails if a job cannot be frozen, and ends that job so that the next call can succeed. exited collects the
+// jobs that were active without a process. Their stop must end, because what they have started may run outside their cgroup.
+func (r *Runner) jobCgroups(ctx context.Context, unit string, exited map[string]bool) ([]freezer.Target, error) {
 	jobs, err := r.activeJobs(ctx, unit)
 	if err != nil || len(jobs) == 0 {
 		return nil, err
@@ -139,7 +141,10 @@ func (r *Runner) jobCgroups(ctx context.Context, unit string) ([]freezer.Target,
 	var obstacles error
 	for _, job := range jobs {
 		alone, err := r.withProcesses([]systemd.Unit{job}, systemd.Unit.Stopped)
-		if err != nil { // It waits for its turn or for a restart, or has exited.
+		if exited[job.ID] {
+			err = fmt.Errorf("%s has not stopped", job.ID)
+		} else if err != nil { // It waits for its turn or for a restart, or has exited.
+			exited[job.ID] = job.Sub == "exited"
 			r.log(entityRM, "WARN", "stopping "+job.ID+", because it cannot be frozen")
 			_, _ = r.systemctl(ctx, "stop", "--no-block", "--job-mode=ignore-dependencies", "--", job.ID)
 		} else if _, err = r.cgroupsOf(ctx, alone, nil); errors.Is(err, freezer.ErrEscaped) {

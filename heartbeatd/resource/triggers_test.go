@@ -100,6 +100,18 @@ func TestPauseStopsAJobThatCannotBeFrozen(t *testing.T) {
 	}
 }
 
+// What such a job has started may run outside its cgroup until its ExecStop has ended.
+func TestPauseDoesNotFreezeTheStopOfAnExitedJob(t *testing.T) {
+	e := withTimer(t, "active")
+	const job = "LoadState=loaded\nType=oneshot\nControlGroup=/mail.service\n"
+	e.unit("mail.service", job+"ActiveState=active\nSubState=exited\n")
+	e.unit("mail.service.stop", "printf '"+job+"ActiveState=deactivating\nSubState=stop\n' >$d/$u")
+	resume, err := e.r.PauseGroup(t.Context(), group("node1", "jobs.timer"), GroupOptions{})
+	if _ = resume(); err == nil {
+		t.Error("the group counts as paused while the job is still stopping")
+	}
+}
+
 func TestJobIsKilledWhenItsGroupMustRecover(t *testing.T) {
 	for _, script := range []string{"state $u deactivating", "(exit 4)"} { // The second refuses its stop.
 		e := withTimer(t, "active")

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/internal/services"
+	"example.org/classicha.git/internal/durable"
 	"example.org/classicha.git/internal/mounts"
 )
 
@@ -87,9 +88,5 @@ func writeStamp(file string, at time.Time) error {
 	if err != nil {
 		return err
 	}
-	d, err := os.Open(filepath.Clean(dir))
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return durable.SyncDir(dir)
 }
