@@ -114,12 +114,9 @@ func (r *Runner) PauseGroup(ctx context.Context, g Group, o GroupOptions) (resum
 		}
 	}
 	freeze(targets)
-	var triggers []string
-	for _, unit := range p.units {
-		stopped, jobs, failure := r.pauseTriggers(ctx, unit)
-		triggers, targets, err = append(triggers, stopped...), append(targets, jobs...), errors.Join(err, failure)
-		freeze(jobs)
-	}
+	triggers, jobs, failure := r.pauseTriggers(ctx, p.units)
+	targets, err = append(targets, jobs...), errors.Join(err, failure)
+	freeze(jobs)
 	release := r.host.Hold(ctx, targets, func(text string) { r.log(entityRM, "WARN", text) })
 	for _, res := range scripted {
 		if run := r.ensureAddressGone(res, r.stopAgain(ctx, res, r.env(r.o.HaDir, o.Env))); !run.OK() {

@@ -101,20 +101,23 @@ func (r *Runner) jobObstacle(ctx context.Context, u systemd.Unit) string {
 	return ""
 }
 
-// pauseTriggers stops the triggers of a resource's unit, and returns them and the cgroups of their jobs.
-func (r *Runner) pauseTriggers(ctx context.Context, unit string) (stopped []string, cgroups []freezer.Target, err error) {
-	if !slices.ContainsFunc(r.lastSeen(unit), isTrigger) {
+// pauseTriggers stops the triggers of the units of a group, and returns them and the cgroups of their jobs. It handles all
+// together, because a few calls of systemctl for each would use up the time of the pause.
+func (r *Runner) pauseTriggers(ctx context.Context, names []string) (stopped []string, cgroups []freezer.Target, err error) {
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.ContainsFunc(r.lastSeen(name), isTrigger) })
+	if len(names) == 0 {
 		return nil, nil, nil
 	}
 	exited := map[string]bool{}
 	for round := range 8 { // A job may begin or end at any step.
 		pace.Sleep(ctx, time.Duration(round/2)*20*time.Millisecond)
-		var armed []string
-		if armed, err = r.armedTriggers(ctx, unit); len(armed) > 0 {
+		var units []systemd.Unit
+		units, err = r.withParts(ctx, names)
+		if armed := armedTriggers(units); len(armed) > 0 {
 			stopped, err = append(stopped, armed...), fmt.Errorf("%s has not stopped", armed[0])
 			_, _ = r.systemctl(ctx, append([]string{"stop", "--job-mode=ignore-dependencies", "--"}, armed...)...)
 		} else if err == nil {
-			cgroups, err = r.jobCgroups(ctx, unit, exited)
+			cgroups, err = r.jobCgroups(ctx, units, exited)
 		}
 		if err == nil {
 			break
@@ -123,21 +126,30 @@ func (r *Runner) pauseTriggers(ctx context.Context, unit string) (stopped []stri
 	return stopped, cgroups, err
 }
 
+func (r *Runner) withParts(ctx context.Context, names []string) ([]systemd.Unit, error) {
+	units, err := r.showMany(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	parts, err := r.partsOf(ctx, units...)
+	return append(parts, units...), err
+}
+
 // armedTriggers could start a job. A socket whose service runs cannot, and that service would lose it in a stop.
-func (r *Runner) armedTriggers(ctx context.Context, unit string) ([]string, error) {
-	u, parts, err := r.look(ctx, unit)
-	return unitIDs(slices.DeleteFunc(append(parts, u), func(u systemd.Unit) bool {
+func armedTriggers(units []systemd.Unit) []string {
+	return unitIDs(slices.DeleteFunc(slices.Clone(units), func(u systemd.Unit) bool {
 		return !isTrigger(u) || u.Stopped() || strings.HasSuffix(u.ID, ".socket") && u.Sub == "running"
-	})), err
+	}))
 }
 
 // jobCgroups fails if a job cannot be frozen, and ends that job so that the next call can succeed. exited collects the
 // jobs that were active without a process. Their stop must end, because what they have started may run outside their cgroup.
-func (r *Runner) jobCgroups(ctx context.Context, unit string, exited map[string]bool) ([]freezer.Target, error) {
-	jobs, err := r.activeJobs(ctx, unit)
-	if err != nil || len(jobs) == 0 {
+func (r *Runner) jobCgroups(ctx context.Context, units []systemd.Unit, exited map[string]bool) ([]freezer.Target, error) {
+	jobs, err := r.jobsOf(ctx, units)
+	if jobs = slices.DeleteFunc(jobs, systemd.Unit.Stopped); err != nil || len(jobs) == 0 {
 		return nil, err
 	}
+	var toStop []string
 	var obstacles error
 	for _, job := range jobs {
 		alone, err := r.withProcesses([]systemd.Unit{job}, systemd.Unit.Stopped)
@@ -146,13 +158,16 @@ func (r *Runner) jobCgroups(ctx context.Context, unit string, exited map[string]
 		} else if err != nil { // It waits for its turn or for a restart, or has exited.
 			exited[job.ID] = job.Sub == "exited"
 			r.log(entityRM, "WARN", "stopping "+job.ID+", because it cannot be frozen")
-			_, _ = r.systemctl(ctx, "stop", "--no-block", "--job-mode=ignore-dependencies", "--", job.ID)
+			toStop = append(toStop, job.ID)
 		} else if _, err = r.cgroupsOf(ctx, alone, nil); errors.Is(err, freezer.ErrEscaped) {
 			r.log(entityRM, "WARN", "killing "+job.ID+": "+err.Error())
 			cgroup, _ := r.host.Cgroup(job.Cgroup)
 			freezer.KillTree(append(cgroup.Processes(), job.MainPID))
 		}
 		obstacles = errors.Join(obstacles, err)
+	}
+	if len(toStop) > 0 {
+		_, _ = r.systemctl(ctx, append([]string{"stop", "--no-block", "--job-mode=ignore-dependencies", "--"}, toStop...)...)
 	}
 	if obstacles != nil {
 		return nil, obstacles

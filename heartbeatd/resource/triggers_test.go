@@ -123,3 +123,21 @@ func TestJobIsKilledWhenItsGroupMustRecover(t *testing.T) {
 		}
 	}
 }
+
+// A pause has about a second, and each call of systemctl takes tens of milliseconds.
+func TestPauseStopsAllTriggersWithOneCall(t *testing.T) {
+	e := withFreezer(t)
+	var timers []string
+	for _, name := range []string{"a", "b", "c"} {
+		e.unit(name+".timer", "LoadState=loaded\nActiveState=active\nTriggers="+name+".service\n")
+		e.unit(name+".service", "LoadState=loaded\nActiveState=activating\nSubState=auto-restart\n")
+		timers = append(timers, name+".timer")
+	}
+	resume, err := e.r.PauseGroup(t.Context(), group("node1", timers...), GroupOptions{})
+	if calls := read(t, e.dir+"/calls"); err != nil || strings.Count(calls, "stop ") != 2 {
+		t.Errorf("got %v, and want one stop for the timers and one for the jobs:\n%s", err, calls)
+	}
+	if err := resume(); err != nil {
+		t.Error(err)
+	}
+}

@@ -79,7 +79,18 @@ func (r *Runner) look(ctx context.Context, unit string) (u systemd.Unit, parts [
 	if u, err = r.show(ctx, unit); err != nil {
 		return u, nil, err
 	}
-	seen, level := map[string]bool{u.ID: true}, []systemd.Unit{u}
+	if parts, err = r.partsOf(ctx, u); err == nil {
+		r.lastLook.Store(unit, append(slices.Clone(parts), u))
+	}
+	return u, parts, err
+}
+
+// partsOf returns the units that do the work of umbrella units.
+func (r *Runner) partsOf(ctx context.Context, level ...systemd.Unit) (parts []systemd.Unit, err error) {
+	seen := map[string]bool{}
+	for _, u := range level {
+		seen[u.ID] = true
+	}
 	for range maxNesting {
 		var names []string
 		for _, umbrella := range level {
@@ -93,14 +104,13 @@ func (r *Runner) look(ctx context.Context, unit string) (u systemd.Unit, parts [
 			break
 		}
 		if level, err = r.showAll(ctx, names...); err != nil {
-			return u, nil, err
+			return nil, err
 		}
 		// Systemd ignores a wanted unit that is not installed.
 		level = slices.DeleteFunc(level, func(p systemd.Unit) bool { return p.Load == "not-found" && !p.Running() })
 		parts = append(parts, level...)
 	}
-	r.lastLook.Store(unit, append(slices.Clone(parts), u))
-	return u, parts, nil
+	return parts, nil
 }
 
 // unitState is the state of a unit according to systemd.
