@@ -181,7 +181,8 @@ const udevDeviceSize = 40<<20 - 40<<10
 // testOtherLoopDevices shows that the rules leave other devices alone, and that the checks of udevContents can detect an activation.
 func testOtherLoopDevices(t *testing.T) {
 	for _, c := range udevContents {
-		device := script(t, "losetup -f --show /run/$1.img; udevadm settle", c.name)
+		// losetup causes only a change event, which the rules of newer mdadm releases ignore.
+		device := script(t, "d=$(losetup -f --show /run/$1.img); udevadm settle; udevadm trigger --settle -c add $d; echo $d", c.name)
 		if out, err := tryScript(c.active, device); err != nil {
 			t.Errorf("%s: udev has ignored an ordinary loop device: %v %s", c.name, err, out)
 		}
