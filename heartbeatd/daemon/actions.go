@@ -187,7 +187,7 @@ func (d *Daemon) snapshot() cluster.View {
 	if v.Quorum != nil && v.Quorum.Witness != nil {
 		v.Quorum.Witness.Host = d.tiebreaker.Settings().Witness
 	}
-	if len(unread) > 0 && !d.inUse.reloadAccepted.Load() {
+	if len(unread) > 0 && !d.inUse.reloadAccepted() {
 		t := problem.Trouble{Node: v.Node, Kind: "reload_needed", Subject: v.Node, Text: "changed since heartbeat loaded the configuration"}.
 			Quote(": ", strings.Join(unread, ", ")).Advise(problem.AfterSemicolon, `run "systemctl reload heartbeat" (or "heartbeat -r") on `+v.Node)
 		v.Warnings, v.Causes = append(v.Warnings, t.Text), append(v.Causes, cluster.Trouble(t))

@@ -147,7 +147,7 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		return d.inUse.source.Load().texts(), nil
 	case "reload":
 		err := d.reloadNow()
-		return reloadReply{OK: true, Restarts: d.inUse.reloadAccepted.Load()}, err
+		return reloadReply{OK: true, Restarts: d.inUse.reloadAccepted()}, err
 	}
 	return nil, fmt.Errorf("unknown request %q", verb)
 }

@@ -32,10 +32,10 @@ const (
 // upgraded program and uses changed files; any other restart in place continues with what is running now.
 func (d *Daemon) execAgain(args []string, s cluster.Saved) int {
 	program, limit := ownImage, restartFinishLimit
-	if d.inUse.reloadAccepted.Load() {
+	if d.inUse.reloadAccepted() {
 		program = executable()
 	}
-	if d.inUse.reloadAccepted.Load() || len(s.Groups) > 0 {
+	if d.inUse.reloadAccepted() || len(s.Groups) > 0 {
 		limit = reloadFinishLimit
 		if d.tiebreaker.Settings().Policy == quorum.Stop {
 			// The peers' stop times run while this node confirms no heartbeat, and their stop begins after about twice this time.

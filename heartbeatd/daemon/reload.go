@@ -26,14 +26,19 @@ import (
 
 // configInUse is the configuration as it was loaded, with which a reload compares the files. Any goroutine may use it.
 type configInUse struct {
-	source         atomic.Pointer[configSource] // what the next incarnation shall parse
-	keys           atomic.Pointer[message.Keys] // for the digests of the compared files, and for connection reports
-	mirrors        func() config.Mirrors        // It returns drbd.conf as it was at the start.
-	files          reload.Tracker
-	reloading      sync.Mutex // held by the reloader
-	reloadAccepted atomic.Bool
-	keepsWatchdog  atomic.Bool // The accepted reload changes neither the program, nor the watchdog, nor no_quorum stop.
+	source    atomic.Pointer[configSource] // what the next incarnation shall parse
+	keys      atomic.Pointer[message.Keys] // for the digests of the compared files, and for connection reports
+	mirrors   func() config.Mirrors        // It returns drbd.conf as it was at the start.
+	files     reload.Tracker
+	reloading sync.Mutex                     // held by the reloader
+	accepted  atomic.Pointer[acceptedReload] // It is nil until a reload has been accepted.
 }
+
+type acceptedReload struct {
+	keepsWatchdog bool // It changes neither the program, nor the watchdog, nor no_quorum stop.
+}
+
+func (c *configInUse) reloadAccepted() bool { return c.accepted.Load() != nil }
 
 // reload reads again what has changed (SIGHUP, heartbeat-config 6): ha.cf, haresources
 // and haext.cf by a restart in place that keeps the resources, authkeys at once. Unlike
@@ -71,8 +76,7 @@ func (d *Daemon) reloadNow() error {
 	}
 	d.inUse.source.Store(source)
 	device := reliedWatchdog(d.conf)
-	d.inUse.keepsWatchdog.Store(device != "" && reliedWatchdog(next) == device && isOwnImage(executable()))
-	d.inUse.reloadAccepted.Store(true)
+	d.inUse.accepted.Store(&acceptedReload{keepsWatchdog: device != "" && reliedWatchdog(next) == device && isOwnImage(executable())})
 	d.loop.Call(d.service.Reloading)
 	d.loop.Post(cluster.Reload{})
 	return nil
@@ -132,7 +136,7 @@ func (d *Daemon) releaseWatchdog(actions []cluster.Action) {
 		_, is := a.(cluster.Reexec)
 		return is
 	})
-	if reloads && d.inUse.keepsWatchdog.Load() {
+	if r := d.inUse.accepted.Load(); reloads && r != nil && r.keepsWatchdog {
 		d.watchdog.Device().HandOver()
 	} else {
 		d.watchdog.Device().Disarm()
