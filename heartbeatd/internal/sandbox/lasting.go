@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -36,6 +37,13 @@ func mountedAtBoot(etc string) (dirs []string) {
 		text, _ := infile.ReadRegular(unit, infile.Config)
 		if m := unitWhere.FindSubmatch(text); m != nil {
 			dirs = append(dirs, path.Clean(string(m[1])))
+		}
+	}
+	for i, dir := range dirs { // mount follows a symbolic link, and the kernel lists its target.
+		if target, err := os.Readlink(dir); err == nil && path.IsAbs(target) {
+			dirs[i] = path.Clean(target)
+		} else if err == nil {
+			dirs[i] = path.Join(path.Dir(dir), target)
 		}
 	}
 	return dirs
