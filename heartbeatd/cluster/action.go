@@ -91,6 +91,8 @@ type (
 
 		// KillAfter has, by monitor, how long the stop of its resource may take. It includes the monitors of Kill.
 		KillAfter map[int]time.Duration
+
+		Only bool // Restart: the resources after From keep running.
 	}
 
 	// ByHandDone answers a ByHand, at once or at the end of its job.

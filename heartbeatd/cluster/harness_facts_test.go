@@ -78,7 +78,7 @@ func (m *machine) actionFact(action cluster.Action) (fact, bool) {
 	case cluster.Log:
 		return fact{words: []string{"log", a.Level.String()}, text: a.Text}, true
 	case cluster.Run:
-		fields := map[string]string{"from": strconv.Itoa(a.From)}
+		fields := map[string]string{"from": strconv.Itoa(a.From), "only": strconv.FormatBool(a.Only)}
 		var longest time.Duration
 		for _, limit := range a.KillAfter {
 			longest = max(longest, limit)

@@ -75,7 +75,7 @@ func (n *Node) runJob(j *groups.Job) {
 	if p := n.roster.Partner(); p != nil && j.Kind == model.Acquire {
 		n.votes.Of(p).Overlap.StartedAfter = p.LastReceived()
 	}
-	run := Run{Job: j.ID, Kind: JobKind(j.Kind), Groups: j.Groups, Taking: j.Failover, Direct: j.Direct, From: j.From,
+	run := Run{Job: j.ID, Kind: JobKind(j.Kind), Groups: j.Groups, Taking: j.Failover, Direct: j.Direct, From: j.From, Only: j.Only,
 		Kill: n.services.Killable(j.Groups), Start: j.Start, Absent: n.groups.AbsentIn(j.Groups)}
 	if j.Kind == model.Acquire {
 		run.More = j.Failover && n.groups.Independent() && slices.ContainsFunc(n.groups.Jobs.Queue, func(q *groups.Job) bool { return q.Failover })

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -125,7 +126,6 @@ func (o outlet) OwnTroubles() []model.Trouble    { return o.n.ails() }
 
 // The remaining requests can start or stop resources. None of them starts a group that this node does not own.
 
-func (o outlet) Restart(monitor, from int)       { o.n.recovery.Restart(monitor, from) }
 func (o outlet) Restore(g int, cancelled func()) { o.n.recovery.Restore(g, cancelled) }
 func (o outlet) Leave(g int)                     { o.n.policy.Leave(g) }
 func (o outlet) Emergency(reason string)         { o.n.selfstop.GiveWay(reason) }
@@ -140,3 +140,7 @@ func (o outlet) StopGroups(reason string)   { o.n.beginHalt(reason) }
 func (o outlet) MarkDead(p *roster.Peer)    { o.n.becomeDead(p) }
 func (o outlet) ResumeStop()                { o.n.resumeStop() }
 func (o outlet) Released(stuck []int)       { o.n.released(stuck) }
+
+func (o outlet) Restart(monitor, from int, scope supervise.Scope) {
+	o.n.recovery.Restart(monitor, from, scope == supervise.ItselfOnly)
+}

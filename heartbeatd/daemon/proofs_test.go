@@ -29,9 +29,30 @@ func TestAFailedCheckDoesNotCountWhileTheFileSystemIsFull(t *testing.T) {
 		}
 	}
 	fs.Fill()
-	want(1, monitor.Blocked)
+	for i, c := range []struct {
+		status string
+		want   monitor.Answer
+	}{
+		{"echo stopped", monitor.Vanished},
+		{"exit 3", monitor.Vanished},
+		{"echo no answer; exit 1", monitor.Blocked},
+		{"echo ocf-monitor-result:7; echo stopped", monitor.Vanished},
+		{"echo ocf-monitor-result:1; echo stopped", monitor.Blocked},
+	} {
+		w.write("resource.d/Rsc", "#!/bin/sh\n"+c.status, 0o755)
+		want(uint64(2+i), c.want)
+	}
 	fs.Free()
-	want(2, monitor.Bad)
+	want(1, monitor.Bad)
+}
+
+func TestASpareRestartLeavesLaterResourcesAlone(t *testing.T) {
+	w := newWorker(t)
+	w.touch("up-a2")
+	w.do(cluster.Run{Job: 5, Kind: cluster.Restart, Groups: []int{0}, Only: true})
+	if done, _ := w.event().(cluster.JobDone); len(done.Failed) > 0 || !w.runs("a") || w.calls("a2 stop") != 0 {
+		t.Errorf("%+v, calls:\n%s", done, readFile(t, w.dir+"/calls"))
+	}
 }
 
 type failedUnit struct{}

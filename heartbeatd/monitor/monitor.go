@@ -54,11 +54,12 @@ const (
 	Blocked   // as Bad, but a full or frozen file system is the cause, so a restart would not help
 	StalePID  // as Crashed, except after a start, when the PID file may be that of an earlier process
 	NotReady  // the service accepts no clients, as in a crash recovery, and a restart would only delay that
+	Vanished  // as Blocked by a full file system, but no process of the service is left, so a restart can do no harm
 )
 
 // NotReadyLine turns any result of a check but a success into NotReady, if it is a line of the check's output.
 const NotReadyLine = "hb-monitor-result:recovering"
 
 func (a Answer) String() string {
-	return [...]string{"good", "bad", "late", "stalled", "mute", "degraded", "crashed", "in restart", "blocked", "stale PID", "not ready"}[a]
+	return [...]string{"good", "bad", "late", "stalled", "mute", "degraded", "crashed", "in restart", "blocked", "stale PID", "not ready", "vanished"}[a]
 }

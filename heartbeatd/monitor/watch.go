@@ -75,6 +75,9 @@ func (w *Watch) enter(s State, now time.Time) {
 	w.next, w.again, w.stalled, w.asked = time.Time{}, time.Time{}, time.Time{}, false
 }
 
+// InGrace reports whether the service has not passed a check since its start, and may still be starting.
+func (w *Watch) InGrace(now time.Time) bool { return now.Before(w.upBy) }
+
 // Asked tells that a question is under way.
 func (w *Watch) Asked() bool { return w.asked }
 

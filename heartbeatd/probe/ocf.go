@@ -59,7 +59,9 @@ func judgeOCF(o outcome, usual noise) (r Result, ok bool) {
 	if why := cmp.Or(lastValue(o.stderr, ocfReason), ocfRemark(code, o, usual)); why != "" {
 		text = why + " (" + text + ")"
 	}
-	return says(c.answer, "%s", text), true
+	r = says(c.answer, "%s", text)
+	r.stopped = code == ocfNotRunning
+	return r, true
 }
 
 // ocfRemark returns the line of standard error that may explain an exit code, or "". Agents send their own messages to the

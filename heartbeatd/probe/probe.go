@@ -88,7 +88,8 @@ type Result struct {
 
 	Process *Process // of a pid file or unit, if it lives; the caller closes it
 
-	cause monitor.Answer // what Explain makes of Bad; Good if the check has not found that out
+	cause   monitor.Answer // what Explain makes of Bad; Good if the check has not found that out
+	stopped bool           // The status of a script says that the resource is stopped, and not merely that it has failed.
 }
 
 // Ask runs a check. It returns when the time is over at the latest, or when ctx ends: nobody wants

@@ -8,6 +8,9 @@ import (
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
+// lsbNotRunning is the exit code of the status of a service that is stopped.
+const lsbNotRunning = 3
+
 // status asks the script of a resource, or systemd.
 func (p *Prober) status(ctx context.Context, q Question) Result {
 	how, err := p.runner.Question(ctx, q.Resource)
@@ -24,6 +27,7 @@ func (p *Prober) status(ctx context.Context, q Question) Result {
 	r, ok := judgeOCF(o, p.history(q.Turn).noise)
 	if !ok {
 		r = judgeStatus(q, o)
+		r.stopped = r.Answer == monitor.Bad && (o.exit == lsbNotRunning || resource.Judge(o.stdout, 0) == resource.Stopped)
 	}
 	return p.blame(p.history(q.Turn), o, notReady(o, r))
 }

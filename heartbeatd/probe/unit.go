@@ -76,6 +76,22 @@ func causeOf(units []systemd.Unit) monitor.Answer {
 	return monitor.Bad
 }
 
+// Vanished reports whether systemd or the status of the script shows that no process of the resource is left.
+func (p *Prober) Vanished(ctx context.Context, q Question) bool {
+	how, err := p.runner.Question(ctx, q.Resource)
+	if err != nil {
+		return false
+	}
+	if how.Unit == "" {
+		q.Check = monitor.Check{Kind: monitor.Status}
+		return p.Ask(ctx, q).stopped
+	}
+	ctx, cancel := context.WithTimeout(ctx, systemdLag)
+	defer cancel()
+	_, _, units, err := p.runner.InspectUnit(ctx, how.Unit)
+	return err == nil && !slices.ContainsFunc(units, func(u systemd.Unit) bool { return !u.Empty() })
+}
+
 // Explain returns the answer of a result, with Crashed, StalePID or InRestart for Bad if that is known to be the cause.
 func (p *Prober) Explain(ctx context.Context, q Question, r Result) monitor.Answer {
 	switch {

@@ -169,6 +169,12 @@ func (u Unit) Stopped() bool {
 	return false
 }
 
+// Empty reports that the unit is known to have no process, and that nothing is about to start one.
+func (u Unit) Empty() bool {
+	unmanaged := u.Cgroup != "" && (u.killMode == "process" || u.killMode == "none")
+	return (u.Stopped() || u.Sub == "exited" && !u.Job) && u.tasks == 0 && !unmanaged
+}
+
 // NeedsProcess reports that the unit is a service that does its work only while it has a process.
 func (u Unit) NeedsProcess() bool {
 	return strings.HasSuffix(u.ID, ".service") && u.Load == "loaded" && !u.remains

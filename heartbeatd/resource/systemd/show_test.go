@@ -175,3 +175,20 @@ func TestReloadingTime(t *testing.T) {
 		}
 	}
 }
+
+func TestEmpty(t *testing.T) {
+	for text, want := range map[string]bool{
+		"ActiveState=inactive":                                        true,
+		"ActiveState=failed\nKillMode=process":                        true,
+		"ActiveState=active\nSubState=exited":                         true,
+		"ActiveState=active\nSubState=exited\nTasksCurrent=2":         false,
+		"ActiveState=active\nSubState=running":                        false,
+		"ActiveState=activating\nSubState=auto-restart":               false,
+		"ActiveState=failed\nKillMode=process\nTasksCurrent=1":        false,
+		"ActiveState=failed\nKillMode=process\nControlGroup=/a.scope": false,
+	} {
+		if got := ParseShow(text + "\n")[0].Empty(); got != want {
+			t.Errorf("%q: got %v, want %v", text, got, want)
+		}
+	}
+}

@@ -10,14 +10,15 @@ import (
 
 // This file decides when a failed check is not the fault of its service: the group's mirror is paused, its file system
 // is full or frozen, an operator restarts the service, or the cluster has left it stopped. Such a check is not counted,
-// and nothing is restarted for it.
+// and nothing is restarted for it. The exception is the spare restart.
 
 // blockedPause is the longest time between two checks of a service that waits for its file system.
 const blockedPause = 5 * time.Second
 
 // excuse takes an answer that must not count against the service of monitor i, and reports whether this is one.
 func (s *Supervisor) excuse(i int, answer monitor.Answer, reason string) bool {
-	if !isDown(answer) && answer != monitor.Late && answer != monitor.Stalled && answer != monitor.Blocked {
+	blocked := answer == monitor.Blocked || answer == monitor.Vanished
+	if !isDown(answer) && answer != monitor.Late && answer != monitor.Stalled && !blocked {
 		return false
 	}
 	m, pause, now := &s.services[i], &s.groups[s.Monitors[i].Group].pause, s.cluster.Now()
@@ -25,7 +26,11 @@ func (s *Supervisor) excuse(i int, answer monitor.Answer, reason string) bool {
 		m.restartAt = now
 	}
 	switch {
-	case answer == monitor.Blocked:
+	case answer == monitor.Vanished && s.hasSpareRestart(i):
+		s.out.Logf(model.Warn, "%s has ended, and gets one restart that is not counted, because %s", s.title(i), reason)
+		m.Hold(monitor.Restarting, now)
+		m.Reason, m.scope = reason, ItselfOnly
+	case blocked:
 		if m.State == monitor.Well {
 			name, _ := s.names(i)
 			s.out.Logf(model.Warn, "%s has failed a check, and is not restarted because %s", name, reason)
@@ -45,6 +50,16 @@ func (s *Supervisor) excuse(i int, answer monitor.Answer, reason string) bool {
 	}
 	m.heard, m.stall = now, ""
 	return true
+}
+
+// hasSpareRestart reports whether a service that has ended may be restarted although its file system is full: it may have
+// crashed for another reason. That happens once, and again only if the service has worked since and its window has passed.
+func (s *Supervisor) hasSpareRestart(i int) bool {
+	m, at, now := &s.services[i], &s.Monitors[i], s.cluster.Now()
+	if m.Action == monitor.Alert || m.State == monitor.Failed || m.InGrace(now) || at.Resource >= s.groups[at.Group].halted {
+		return false
+	}
+	return m.spareAt.IsZero() || m.passedAt.After(m.spareAt) && now.Sub(m.spareAt) >= m.Within
 }
 
 // leftStopped reports that the resource of monitor i is stopped because an earlier one in its group does not start, and

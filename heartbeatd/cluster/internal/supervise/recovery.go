@@ -13,7 +13,7 @@ import (
 // failed records a failure that affects the resources of the group from the index from on.
 func (s *Supervisor) failed(i, from int, reason string) {
 	m, now := &s.services[i], s.cluster.Now()
-	m.from, m.failing = from, true
+	m.from, m.failing, m.scope = from, true, WithLaterResources
 	s.out.Logf(model.Error, "%s has failed: %s", s.title(i), reason)
 	switch want := m.Fail(now, reason); {
 	case want == monitor.Again:
@@ -64,18 +64,25 @@ func (s *Supervisor) recover(i int) {
 	}
 }
 
-// restart restarts a service and all resources after it in its group.
+// restart restarts a service and, unless that is a spare restart, all resources after it in its group.
 func (s *Supervisor) restart(i int) {
-	at := &s.Monitors[i]
+	at, scope := &s.Monitors[i], s.services[i].scope
 	s.out.Logf(model.Info, "restarting %s", s.title(i))
 	for _, o := range s.groups[at.Group].monitors { // A resource can have several monitors.
-		if s.Monitors[o].Resource == at.Resource {
+		switch {
+		case s.Monitors[o].Resource != at.Resource:
+		case scope == ItselfOnly:
+			s.services[o].spareAt = s.cluster.Now()
+		default:
 			s.services[o].Started(s.cluster.Now())
 		}
 	}
-	from := s.firstFailed(i)
-	s.groups[at.Group].device.Reopened()
-	s.out.Restart(i, from)
+	from := at.Resource
+	if scope == WithLaterResources {
+		from = s.firstFailed(i)
+		s.groups[at.Group].device.Reopened()
+	}
+	s.out.Restart(i, from, scope)
 }
 
 // firstFailed returns the resource at which the restart for monitor i begins. An earlier resource whose last check has
@@ -112,14 +119,20 @@ func (s *Supervisor) Killable(groups []int) (monitors []int) {
 
 // Restarted takes the result of a restart. After a successful one the checks begin again, with their grace period.
 func (s *Supervisor) Restarted(i, from int, ok bool, reason string) {
-	g := s.Monitors[i].Group
-	if ok {
+	m, g := &s.services[i], s.Monitors[i].Group
+	switch {
+	case m.scope == ItselfOnly && ok:
+	case m.scope == ItselfOnly:
+		s.out.Logf(model.Warn, "%s does not start, and waits for free space: %s", s.title(i), reason)
+		m.Begin(s.cluster.Now(), 0)
+		m.State, m.Reason = monitor.Doubt, reason
+	case ok:
 		s.Completed(g)
-		return
+	default:
+		s.groups[g].halted = min(s.groups[g].halted, from)
+		m.Begin(s.cluster.Now(), 0)
+		s.failed(i, from, reason)
 	}
-	s.groups[g].halted = min(s.groups[g].halted, from)
-	s.services[i].Begin(s.cluster.Now(), 0)
-	s.failed(i, from, reason)
 }
 
 // StartedInPart records that a group runs except for its resources from the index from on. The nearest monitor takes
@@ -170,6 +183,7 @@ func (s *Supervisor) Forget(typed string) (list []model.Forgotten) {
 			continue
 		}
 		g := &s.groups[s.Monitors[i].Group]
+		s.services[i].spareAt = time.Time{}
 		if count := s.services[i].Forget(s.cluster.Now()); count > 0 || g.marked {
 			s.out.Logf(model.Info, "the failures of %s have been cleared", s.title(i))
 			list = append(list, model.Forgotten{Resource: name, Node: s.Node(), Failures: count})

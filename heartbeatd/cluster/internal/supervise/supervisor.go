@@ -51,13 +51,23 @@ type Output interface {
 	model.Logger
 	Ask(monitor int, id uint64)
 	DropAsk(id uint64)
-	// Restart restarts the group of a monitor from the resource with the index from on. Restarted reports the result.
-	Restart(monitor, from int)
+	// Restart restarts the group of a monitor at the resource with the index from. Restarted reports the result.
+	Restart(monitor, from int, scope Scope)
 	// Leave asks the policy to move the group to another node.
 	Leave(group int)
 	// Emergency resets the machine.
 	Emergency(reason string)
 }
+
+// Scope says which resources a restart affects.
+type Scope uint8
+
+const (
+	// WithLaterResources is the scope of a restart after a counted failure.
+	WithLaterResources Scope = iota
+	// ItselfOnly is the scope of a spare restart. Other services might not start again on the full file system.
+	ItselfOnly
+)
 
 const (
 	// LeaveAgain is the shortest wait after a failover that no node has accepted.
@@ -89,6 +99,9 @@ type service struct {
 	monitor.Watch
 	from    int  // the first resource of its group that its failure affects
 	failing bool // it has failed, and no check has passed since
+
+	scope   Scope     // of the restart that is planned or running
+	spareAt time.Time // when its last spare restart began
 
 	ask     uint64 // the ID of the last check
 	askedAt time.Time

@@ -31,8 +31,8 @@ func TestErrorsOfExt4LastUntilItsRepair(t *testing.T) {
 	h, dir, sh := mounted(t)
 	want := func(damaged bool, stopped string) {
 		t.Helper()
-		_, got := h.Excuse(t.Context(), 0)
-		if s := h.space(t.Context(), dir); (s.Errors > 0) != damaged || got != stopped {
+		fault, got := h.StorageFault(t.Context(), 0)
+		if s := h.space(t.Context(), dir); (s.Errors > 0) != damaged || got != stopped || (fault == ShutDown) != (stopped != "") {
 			t.Fatalf("got %+v, and %q must be mounted again", s, got)
 		}
 	}
@@ -57,7 +57,7 @@ func TestShutdownOfXFSIsNoted(t *testing.T) {
 		t.Fatalf("a healthy one gives %+v", s)
 	}
 	sh(`xfs_io -x -c shutdown "$0"`)
-	if _, stopped := h.Excuse(t.Context(), 0); stopped != dir || !fsdamage.Noted(h.ShutdownNotes, dir) {
+	if fault, stopped := h.StorageFault(t.Context(), 0); fault != ShutDown || stopped != dir || !fsdamage.Noted(h.ShutdownNotes, dir) {
 		t.Errorf("%q must be mounted again", stopped)
 	}
 }

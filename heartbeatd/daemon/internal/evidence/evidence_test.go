@@ -32,11 +32,11 @@ func TestFullAndFrozenFileSystem(t *testing.T) {
 		})
 	}
 	h := hostWith(true)
-	want := func(outcome proof.Outcome, excuse string) {
+	want := func(outcome proof.Outcome, fault Fault) {
 		t.Helper()
 		s := h.space(t.Context(), dir)
-		if got, _ := h.Excuse(t.Context(), 0); s.Outcome != outcome || !strings.HasSuffix(got, excuse) || (got == "") != (excuse == "") {
-			t.Fatalf("got %+v and %q, want outcome %d and %q", s, got, outcome, excuse)
+		if got, _ := h.StorageFault(t.Context(), 0); s.Outcome != outcome || got != fault {
+			t.Fatalf("got %+v and %q, want outcome %d and %q", s, got, outcome, fault)
 		}
 	}
 	want(proof.NotMeasured, "")
@@ -47,13 +47,13 @@ func TestFullAndFrozenFileSystem(t *testing.T) {
 		t.Errorf("the test has left %v", after)
 	}
 	fs.Fill()
-	want(proof.NoSpace, "is full")
+	want(proof.NoSpace, Full)
 	fs.Free()
 
 	fs.Freeze()
 	starts = 0
-	want(proof.Frozen, "is frozen")
-	want(proof.Frozen, "is frozen")
+	want(proof.Frozen, Frozen)
+	want(proof.Frozen, Frozen)
 	if starts != 1 {
 		t.Errorf("%d processes hang", starts)
 	}

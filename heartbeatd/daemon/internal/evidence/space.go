@@ -107,25 +107,35 @@ func (h *Host) space(ctx context.Context, dir string) proof.Space {
 	return c.await(ctx, c.began.Add(proof.WriteLimit))
 }
 
-// Excuse says which file system of a group is full or frozen right now, or returns "". Neither a restart nor a failover
-// would help the group's services then. Otherwise stopped is the mount point of one that must be mounted again, if any.
-func (h *Host) Excuse(ctx context.Context, group int) (excuse, stopped string) {
+// Fault is the state of a file system that explains why a service fails.
+type Fault string
+
+// Neither a failover nor, as a rule, a restart helps the services on a full or frozen file system.
+const (
+	NoFault  Fault = ""
+	Full     Fault = "full"
+	Frozen   Fault = "frozen"
+	ShutDown Fault = "shut down" // It must be mounted again.
+)
+
+// StorageFault returns the first file system of a group that has a fault right now.
+func (h *Host) StorageFault(ctx context.Context, group int) (fault Fault, dir string) {
 	for _, fs := range h.plan.Groups[group].Mounts {
 		if fs.InMemory() { // The peer would begin with an empty one.
 			continue
 		}
 		if h.mounts[fs.Dir].frozen() {
-			return "the file system " + fs.Dir + " is frozen", ""
+			return Frozen, fs.Dir
 		}
 		c := h.child(ctx, fs.Dir, modeRead)
 		switch s := c.await(ctx, c.began.Add(2*time.Second)); {
 		case s.Stopped:
-			return "", fs.Dir
+			return ShutDown, fs.Dir
 		case s.Tight():
-			return "the file system " + fs.Dir + " is full", ""
+			return Full, fs.Dir
 		}
 	}
-	return "", ""
+	return NoFault, ""
 }
 
 func (m *mount) frozen() bool {

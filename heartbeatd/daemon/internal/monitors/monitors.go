@@ -123,10 +123,7 @@ func (s *Set) runCheck(ctx context.Context, a cluster.Ask, q probe.Question, mir
 	if r.Answer = s.prober.Explain(ctx, q, r); ctx.Err() != nil {
 		return
 	}
-	excuse, remount := s.storageFault(ctx, s.watched[a.Monitor].Group, q.Resource, r.Answer)
-	if excuse != "" {
-		r.Answer, r.Reason = monitor.Blocked, excuse+": "+r.Reason
-	}
+	remount := s.blameStorage(ctx, s.watched[a.Monitor].Group, q, &r)
 	if s.Log.DebugLevel() > 0 {
 		s.Log.Debugf(1, "%s", strings.TrimSuffix(fmt.Sprintf("check of %s: %s after %v: %s", q.Resource.Word, r.Answer, r.Took.Round(time.Millisecond), r.Reason), ": "))
 	}
@@ -154,19 +151,26 @@ func (s *Set) seenRunning(res resource.Resource) bool {
 	return s.Mirrors.IsPrimary(res)
 }
 
-// storageFault returns the fault of the group's storage that explains a failed check: one that no restart would remove, or
-// else the value of cluster.Answered.Remount.
-func (s *Set) storageFault(ctx context.Context, group int, r resource.Resource, a monitor.Answer) (excuse string, remount int) {
-	failed := a == monitor.Bad || a == monitor.Late || a == monitor.Crashed || a == monitor.StalePID
-	kind := r.Spec().Kind
+// blameStorage changes the result of a failed check that a full or frozen file system explains. It returns the value of
+// cluster.Answered.Remount.
+func (s *Set) blameStorage(ctx context.Context, group int, q probe.Question, r *probe.Result) (remount int) {
+	failed := r.Answer == monitor.Bad || r.Answer == monitor.Late || r.Answer == monitor.Crashed || r.Answer == monitor.StalePID
+	kind := q.Resource.Spec().Kind
 	if !failed || s.evidence == nil || kind != catalog.Service && kind != catalog.Mount {
-		return "", 0
+		return 0
 	}
-	excuse, stopped := s.evidence.Excuse(ctx, group)
-	if kind == catalog.Mount { // The look was still needed: it notes the shutdown of an XFS before the restart ends it.
-		excuse = ""
+	// The look is needed for a mount too: it notes the shutdown of an XFS before the restart ends it.
+	fault, dir := s.evidence.StorageFault(ctx, group)
+	if fault == evidence.ShutDown {
+		return 1 + slices.IndexFunc(s.Groups[group].Resources, func(r resource.Resource) bool { return path.Clean(r.Spec().FS.Dir) == dir })
 	}
-	return excuse, 1 + slices.IndexFunc(s.Groups[group].Resources, func(r resource.Resource) bool { return path.Clean(r.Spec().FS.Dir) == stopped })
+	if fault != evidence.NoFault && kind == catalog.Service {
+		r.Answer, r.Reason = monitor.Blocked, fmt.Sprintf("the file system %s is %s: %s", dir, fault, r.Reason)
+		if fault == evidence.Full && s.prober.Vanished(ctx, q) {
+			r.Answer = monitor.Vanished
+		}
+	}
+	return 0
 }
 
 // answeredByAnother describes a unit that does not run although its check has passed, or returns "". A monitor line

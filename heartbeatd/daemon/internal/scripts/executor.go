@@ -210,6 +210,10 @@ func (j *job) give(ctx context.Context, i int) resource.GroupResult {
 func (j *job) restart(ctx context.Context, i int) {
 	g, indices := j.Present(i, j.run.Absent)
 	from, _ := slices.BinarySearch(indices, j.run.From)
+	if j.run.Only {
+		end, _ := slices.BinarySearch(indices, j.run.From+1)
+		g.Resources = g.Resources[:end]
+	}
 	ips := addresses.Of(resource.Group{Resources: g.Resources[from:]})
 	if len(ips) > 0 { // They must not be restored while they are stopped on purpose.
 		j.Addresses.End(i)

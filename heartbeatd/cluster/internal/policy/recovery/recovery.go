@@ -180,10 +180,10 @@ func (rr *Rules) MayRunInPart(groups []int) (keep []int) {
 }
 
 // Restart queues a job that is dropped if the group is no longer ours when its turn comes.
-func (rr *Rules) Restart(monitor, from int) {
+func (rr *Rules) Restart(monitor, from int, only bool) {
 	g := rr.cfg.Monitors[monitor].Group
 	j := rr.groups.Enqueue(model.Restart, []int{g}, false, func([]int) {})
-	j.From, j.Monitor = from, monitor
+	j.From, j.Only, j.Monitor = from, only, monitor
 	j.StillWanted = func() bool { return (rr.Keeps(g) && rr.gate.IsOurs(g)) || rr.cfg.Mutated(mutation.RestartUnasked) }
 }
 

@@ -25,6 +25,7 @@ type Job struct {
 	Waited      bool // It has waited for quorum.
 	From        int  // Restart: the first resource, and the monitor that wants it
 	Monitor     int
+	Only        bool // Restart: the resources after From keep running.
 	Done        func(failed []int)
 	StillWanted func() bool              // nil, or called when its turn comes: false drops the groups
 	Admit       func(groups []int) []int // nil, or called when its turn comes: it returns the groups whose scripts may run
