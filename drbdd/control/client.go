@@ -78,6 +78,7 @@ func talk(ctx context.Context, socket string, req Request, each func(Answer) boo
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
+	req.Attempt = Attempt()
 	line, err := appendLine(req)
 	if err != nil {
 		return fmt.Errorf("cannot encode the request: %w", err)

@@ -44,6 +44,8 @@ type Request struct {
 	Keep bool `json:"keep,omitempty"`
 	// Follow asks for events until the tool goes away (events, events2, wait-*).
 	Follow bool `json:"follow,omitempty"`
+	// Attempt is set by the client functions; see Attempt.
+	Attempt uint64 `json:"attempt,omitempty"`
 }
 
 // Answer is one line of the daemon. A command ends with one Answer; with Follow

@@ -105,7 +105,14 @@ func refused(code int, info ...string) control.Answer { return control.Answer{Er
 
 // change carries a command out.
 func (s *Server) change(ctx context.Context, q control.Request) control.Answer {
+	if !s.admit(q) {
+		return control.Answer{Usage: "a command of the operator has ended this retry"}
+	}
 	switch q.Cmd {
+	case control.CmdRetry:
+		return s.retryRequest(q)
+	case control.CmdEndRetries:
+		return control.Answer{}
 	case "probe":
 		return s.probe(ctx, q)
 	case "scrub":

@@ -19,10 +19,11 @@ func TestAHandlerInStateDFailsAndIsNotRepeated(t *testing.T) {
 	}
 	disk.Freeze()
 	s := testServer(t)
+	s.set.Helper = helper
 	for range 2 {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		r := &resource{s: s, name: "r0", ctx: ctx}
-		if code := r.runHelper(helper, "fence-peer", "r0", false); code != exitKilled {
+		if code, _ := r.runHelper("fence-peer", "r0", false); code != exitKilled {
 			t.Errorf("exit code %d, want %d", code, exitKilled)
 		}
 		cancel()

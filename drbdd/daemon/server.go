@@ -41,6 +41,7 @@ type Server struct {
 	watchers  map[chan event]bool
 	saving    sync.Mutex
 	splits    splits
+	retries   retries
 	sumTasks  taskQueues
 	files     *statusFiles
 	keepState atomic.Bool // the state file stays as it is

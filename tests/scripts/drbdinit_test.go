@@ -110,7 +110,8 @@ func TestDrbdInitScript(t *testing.T) {
 	check("dance", "Usage: /etc/init.d/drbd {start|stop|status|reload|restart|force-reload}\n", 1, "")
 
 	put(t, "/run/dr/broken", "")
-	check("start", "Starting DRBD resources: \n/etc/drbd.conf:3: Parse error\n failed.\n", 6, "drbdadm sh-nop")
+	check("start", "Starting DRBD resources: \n/etc/drbd.conf:3: Parse error\n failed.\n", 6, "drbdadm sh-nop", "drbdd ", "drbdadm adjust-with-progress all")
+	check("stop", "Stopping all DRBD resources: .\n", 0, "drbdadm sh-nop", "drbdadm sh-end-retries", "drbdadm --stacked sh-resources", "drbdsetup down user")
 	os.Remove("/run/dr/broken")
 	put(t, "/run/dr/bad", "")
 	check("start", "Starting DRBD resources: drbdd: /etc/drbdd.cf:3: no\n failed.\n", 1, "drbdadm sh-nop")
@@ -147,7 +148,7 @@ func TestDrbdInitScript(t *testing.T) {
 	downs := []string{"drbdsetup down upper", "drbdsetup down user"}
 	check("stop", "Stopping all DRBD resources: upper: State change failed: (-12) Device is held open by someone\nuser: State change failed: (-12) Device is held open by someone\n"+
 		"Retrying once...\nupper: State change failed: (-12) Device is held open by someone\nuser: State change failed: (-12) Device is held open by someone\n failed.\n", 1,
-		append(append([]string{"drbdadm sh-nop", "drbdadm --stacked sh-resources"}, downs...), append([]string{"drbdadm --stacked sh-resources"}, downs...)...)...)
+		append(append([]string{"drbdadm sh-nop", "drbdadm sh-end-retries", "drbdadm --stacked sh-resources"}, downs...), append([]string{"drbdadm --stacked sh-resources"}, downs...)...)...)
 	if out, exit := drbdInit(t, "status"); exit != 0 || !strings.HasPrefix(out, "drbd driver loaded OK; device status:\n") {
 		t.Errorf("after a stop that failed: %q exit %d, want the daemon to live", out, exit)
 	}
@@ -155,7 +156,7 @@ func TestDrbdInitScript(t *testing.T) {
 	os.Remove("/run/dr/busy")
 	// A broken drbd.conf does not keep it from stopping.
 	put(t, "/run/dr/broken", "")
-	check("stop", "Stopping all DRBD resources: .\n", 0, append([]string{"drbdadm sh-nop", "drbdadm --stacked sh-resources"}, downs...)...)
+	check("stop", "Stopping all DRBD resources: .\n", 0, append([]string{"drbdadm sh-nop", "drbdadm sh-end-retries", "drbdadm --stacked sh-resources"}, downs...)...)
 	check("status", "drbd not loaded\n", 3, "drbdadm proc")
 	check("stop", "Stopping all DRBD resources: .\n", 0, "drbdadm sh-nop")
 	if _, err := os.Stat("/var/lock/subsys/drbd"); err == nil {

@@ -50,6 +50,8 @@ type Env struct {
 	SaveChanges func(ctx context.Context, minor int, file string) (control.Answer, error)
 	// Note has the daemon that called us as its helper log a line; nil: nobody listens.
 	Note func(line string)
+	// Repeated is set if drbdd runs this command again because it has failed.
+	Repeated bool
 	// IsTerminal tells whether a stream is a terminal, Width how wide.
 	IsTerminal func(stream any) bool
 	Width      func(stream any) int
@@ -77,7 +79,7 @@ func System() Env {
 		ConfigFiles: sysenv.MainFiles, StateDir: stateDir, DevDir: "/dev", ProcFile: procFile, Executable: self, Socket: control.Path(),
 		LookPath: exec.LookPath, NotSetuid: sysenv.NotSetuid, Readlink: os.Readlink, Start: startProcess, Status: askDaemon, SaveChanges: saveChanges,
 		IsTerminal: isTerminal, Width: width, Console: openConsole,
-		Random: rand.Uint64, PID: os.Getpid(), Note: control.HelperNote(),
+		Random: rand.Uint64, PID: os.Getpid(), Note: control.HelperNote(), Repeated: control.Attempt() != 0,
 	}
 }
 

@@ -21,6 +21,7 @@ func (t *tool) handler(x target) (int, error) {
 		return 0, nil
 	}
 	if t.nobodyToFence(x.res) {
+		t.handlerAnswers = true
 		return peerUnreachable, nil
 	}
 	argv[2] = t.findOutdater(command)
@@ -28,6 +29,7 @@ func (t *tool) handler(x target) (int, error) {
 	if done == nil {
 		return int(exitExec), nil
 	}
+	t.handlerAnswers = true
 	code, err := t.report(argv, none, ended{Ended: <-done})
 	if code == notFound || code == notExecutable {
 		code = t.missing(argv[2], code)

@@ -118,7 +118,7 @@ func (t *tool) chooseFile() (name string, missing exit) {
 	if t.configFile != "" {
 		return t.configFile, exitExec
 	}
-	if t.cmd.byDaemon && len(t.names) > 0 {
+	if (t.cmd.byDaemon || t.env.Repeated) && len(t.names) > 0 {
 		if file := t.registered(t.names[0]); file != "" {
 			return file, exitInvalid
 		}

@@ -36,6 +36,7 @@ type tool struct {
 	conf                  *config.Config
 	plan                  plan   // of up and adjust
 	current               string // resource that the next call is about
+	handlerAnswers        bool   // The exit code is the result of the configured handler.
 }
 
 // Main is drbdadm: it returns the exit code.
@@ -45,6 +46,8 @@ func Main(argv0 string, args []string, stdin io.Reader, stdout, stderr io.Writer
 		fmt.Fprintf(stderr, "\n   found %s in environment\n   PRETENDING that I am >>%s<<\n\n", sysenv.NodeVariable, env.Config.Hostname)
 	}
 	code, err := t.main(args)
+	t.requestRetries(code, err)
+	t.noteUnrunHandler(code, err)
 	if e, ok := errors.AsType[exit](err); ok {
 		return int(e)
 	}
@@ -62,6 +65,9 @@ func (t *tool) main(args []string) (int, error) {
 	if t.testFile != "" && t.cmd.name != "dump" && t.cmd.name != "dump-xml" && t.cmd.name != "sh-nop" {
 		fmt.Fprint(t.err, "The --config-to-test (-t) option is only allowed with the dump and sh-nop commands\n")
 		return 0, exitUsage
+	}
+	if t.endRetries(); t.cmd.name == endRetriesCommand {
+		return 0, nil
 	}
 	if t.listOf != "" {
 		return t.listChanges()
@@ -125,9 +131,11 @@ func (t *tool) targets() (int, error) {
 	return worst, nil
 }
 
+var errNoResources = fmt.Errorf("no resources defined: %w", exitUsage)
+
 func (t *tool) noResources() (int, error) {
 	fmt.Fprint(t.err, "no resources defined!\n")
-	return 0, exitUsage
+	return 0, errNoResources
 }
 
 // allResources runs the command for each resource of this host.

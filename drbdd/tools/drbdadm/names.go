@@ -120,7 +120,7 @@ func (t *tool) number(text string) (uint64, error) {
 
 // rightMode refuses a stacked resource without -S, and the other way round.
 func (t *tool) rightMode(r *config.Resource) error {
-	if r.Stacked == t.stacked {
+	if r.Stacked == t.stacked || t.env.Repeated {
 		return nil
 	}
 	mode := map[bool]string{false: "normal", true: "stacked"}

@@ -36,9 +36,10 @@ type step struct {
 
 // plan is what up and adjust collect before they begin.
 type plan struct {
-	stages [stages][]step
-	given  bool // there was something to plan, even if nothing is to be done
-	failed map[*config.Resource]bool
+	stages      [stages][]step
+	given       bool // there was something to plan, even if nothing is to be done
+	failed      map[*config.Resource]bool
+	unconnected []*config.Resource // Their connect has failed.
 	// progress: the calls of adjust-with-progress are running.
 	progress bool
 }
@@ -120,6 +121,9 @@ func (t *tool) runStage(s stage, show bool) (failed bool, err error) {
 		failed = true
 		if s.prerequisite() {
 			t.plan.failed[d.res] = true
+		}
+		if name == "connect" {
+			t.plan.unconnected = append(t.plan.unconnected, d.res)
 		}
 		if show {
 			fmt.Fprintf(t.out, ":failed(%s:%d)", name, code)
