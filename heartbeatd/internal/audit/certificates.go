@@ -127,7 +127,7 @@ func (a *audit) pemsIn(line string) []string {
 		text, _ := a.read(name)
 		return !strings.Contains(text, "-----BEGIN ")
 	}
-	line, _, _ = strings.Cut(line, "#")
+	line = withoutComments(line)
 	found := slices.DeleteFunc(pathsIn(line), isNoPEM)
 	for _, m := range certificateSet.FindAllStringSubmatch(" "+line, -1) {
 		switch name := path.Clean(m[2]); {

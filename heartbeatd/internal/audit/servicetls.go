@@ -29,7 +29,6 @@ var (
 	listenLine  = regexp.MustCompile(`(?i)^\s*(?:listen|bind)\s+(?:\S*:)?(\d+)(\s.*|)$`)
 	virtualHost = regexp.MustCompile(`(?is)<VirtualHost\s+\S*:(\d+)[^>]*>(.*?)</VirtualHost>`)
 	engineIsOn  = regexp.MustCompile(`(?im)^\s*SSLEngine\s+on`)
-	comment     = regexp.MustCompile(`#.*`)
 )
 
 // TLS reads the configuration of the service.
@@ -70,7 +69,7 @@ func (t TLSSettings) set(number string, speaks bool) {
 
 // addPorts reads a file of nginx, HAProxy or Apache. A further line for a port need not repeat ssl.
 func (t TLSSettings) addPorts(text string, apache bool) {
-	text = comment.ReplaceAllString(text, "")
+	text = withoutComments(text)
 	for statement := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(";{}\n", c) }) {
 		m := listenLine.FindStringSubmatch(statement)
 		if m == nil {

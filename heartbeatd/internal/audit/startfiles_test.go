@@ -15,7 +15,7 @@ func TestFilesThatAStartNeeds(t *testing.T) {
 		"/etc/redis/redis-tls.conf":                "logfile \"\"\ntls-port 6379\ntls-key-file /key\n",
 		"/etc/mysql/my.cnf":                        "[client]\nssl-ca = /unused\n[mysqld]\nssl-key = /key\n",
 		"/etc/nginx/nginx.conf":                    "error_log /var/log/nginx/error.log warn; access_log off; include site;\n",
-		"/etc/nginx/site":                          "server { ssl_certificate \"/my cert\"; } # ssl_dhparam /unused;\n",
+		"/etc/nginx/site":                          "server { ssl_certificate \"/my #1; cert\"; ssl_certificate_key /key#1;}# it's ssl_dhparam '/unused';\n",
 		"/etc/apache2/apache2.conf":                "ErrorLog ${APACHE_LOG_DIR}/error.log\nIncludeOptional sites-enabled/*.conf\n",
 		"/etc/apache2/sites-enabled/a.conf":        "<VirtualHost *:443>\n sslcertificatefile /cert\n CustomLog /logs/a combined\n ErrorLog \"|/bin/logger\"\n</VirtualHost>\n",
 		"/etc/apache2/sites-enabled/b.conf":        "<IfFile /unused>\nSSLCertificateFile /unused\n</IfFile>\n",
@@ -26,7 +26,7 @@ func TestFilesThatAStartNeeds(t *testing.T) {
 	}.write(t, host.Root)
 	for word, want := range map[string]string{
 		"postgresql": "file /etc/ssl/key directory /a directory /b", "postgresql@15-plain": "directory /a directory /b", "redis-server": "directory /var/log/redis",
-		"redis-server@tls": "file /key", "mariadb": "file /key", "nginx": "file /my cert directory /var/log/nginx", "notes": "",
+		"redis-server@tls": "file /key", "mariadb": "file /key", "nginx": "file /key#1 file /my #1; cert directory /var/log/nginx", "notes": "",
 		"apache2": "file /cert file /key directory /logs",
 	} {
 		var got []string

@@ -95,16 +95,24 @@ func (a *audit) webFile(s service) (base, file string) {
 
 func nginxFile(s service) string { return cmp.Or(s.unit.option("-c"), "/etc/nginx/nginx.conf") }
 
-var webDirective = regexp.MustCompile(`(?i)(?:^|[;{}])\s*(include|includeoptional|root|(?:virtual)?documentroot|(?:script)?alias(?:match)?)\s+([^;]+)`)
+var webDirective = regexp.MustCompile(`(?i)(?:^|[;{}])\s*(include|includeoptional|root|(?:virtual)?documentroot|(?:script)?alias(?:match)?)\s+((?:"[^"]*"|'[^']*'|[^;])+)`)
+
+var quotedOrComment = regexp.MustCompile(`(?m)("[^"\n]*"|'[^'\n]*')|(^|[\s;{}])#.*`)
+
+// withoutComments takes the text of a web server or a proxy. A # within a word or in quotes belongs to the value.
+func withoutComments(text string) string { return quotedOrComment.ReplaceAllString(text, "$1$2") }
 
 // webSyntax reads the files of both servers. A directive can occur often, so each path becomes the name of a setting.
 func webSyntax(base string, directive *regexp.Regexp) syntax {
 	return func(text string, set func(name, value string), include func(pattern string)) {
-		for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
-			line, _, _ = strings.Cut(line, "#")
+		for line := range strings.Lines(withoutComments(strings.ReplaceAll(text, "\\\n", " "))) {
 			for _, m := range directive.FindAllStringSubmatch(line, -1) {
-				value := firstValue(m[2])
-				if words := splitWords(m[2]); isAlias(m[1]) && len(words) > 0 { // Apache may have the URL first.
+				words := splitWords(m[2])
+				if len(words) == 0 {
+					continue
+				}
+				value := words[0]
+				if isAlias(m[1]) { // Apache may have the URL first.
 					value = words[len(words)-1]
 				}
 				if !strings.HasPrefix(strings.ToLower(m[1]), "include") {
