@@ -1,7 +1,10 @@
 package sandbox
 
 import (
+	"errors"
+	"os"
 	"path"
+	"slices"
 	"testing"
 
 	"example.org/classicha.git/internal/mounts"
@@ -36,6 +39,18 @@ func TestDiskThatIsMountedForAWhileGetsNoOverlay(t *testing.T) {
 		if got := l.includes(mounts.Parse("2 1 " + line + " source rw")[0], table); got != included {
 			t.Errorf("%s: got %t", line, got)
 		}
+	}
+}
+
+func TestMountPointThatIsALink(t *testing.T) {
+	etc := t.TempDir()
+	table := "/dev/sdb " + etc + "/absolute ext4\n/dev/sdc " + etc + "/relative ext4\n"
+	err := errors.Join(os.Symlink("/data/", etc+"/absolute"), os.Symlink("disks/c", etc+"/relative"), os.WriteFile(etc+"/fstab", []byte(table), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := mountedAtBoot(etc), []string{"/data", etc + "/disks/c"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
