@@ -170,7 +170,7 @@ func init() {
 		&command{name: "check-resize", group: expert, run: (*tool).checkResize},
 
 		&command{name: "sh-links", group: unlisted, run: (*tool).link, byDaemon: true},
-		&command{name: endRetriesCommand, group: unlisted, names: ignored},
+		&command{name: "sh-end-retries", group: unlisted, names: ignored},
 		&command{name: "proc", group: ours, names: ignored, all: (*tool).proc, options: []setupOption{{"style", false}}},
 		&command{name: "wait-sync", group: ours, run: (*tool).waitSync},
 		&command{name: "syncer", group: ours, run: (*tool).syncer},
