@@ -64,6 +64,9 @@ func Open(t *testing.T, shell, program, at string, commands []string) *Shell {
 				t.Fatal(err)
 			}
 		}
+		// Without these directories, fish 4 and fish 3 start a background job that fills them, and that outlives the test.
+		s.write(".cache/fish/generated_completions/.keep", "")
+		s.write(".local/share/fish/generated_completions/.keep", "")
 		s.write(".config/fish/config.fish", "set -g fish_greeting\nset -p fish_complete_path ~/fish\nfunction fish_prompt; echo -n '"+prompt+"'; end\n")
 	}
 	cmd := exec.Command(path, args...)
