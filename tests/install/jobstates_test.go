@@ -69,13 +69,16 @@ func TestJobStates(t *testing.T) {
 	f.expect("client", `ssh serv-a 'ssh-keyscan witness >>.ssh/known_hosts; cat .ssh/id_ed25519.pub' | ssh witness 'cat >>.ssh/authorized_keys'`, 0, "")
 	f.expect("serv-b", units+"systemctl daemon-reload", 0, "")
 	f.expect("serv-a", units+"systemctl daemon-reload; systemctl start notes", 0, "")
-	f.expect("serv-a", `hb init --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12 --replication=serv-a=198.51.100.11 --replication=serv-b=198.51.100.12 \
-		--vip=192.0.2.10/24 --disk=/dev/sdb:/srv/notes --service=notes --apply -y &&
+	const setUp = `hb init --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12 --replication=serv-a=198.51.100.11 --replication=serv-b=198.51.100.12 \
+		--vip=192.0.2.10/24 --disk=/dev/sdb:/srv/notes --service=notes `
+	f.expect("client", snapshot+"snapshot >/tmp/before; ssh serv-a "+setUp+"-n </dev/null && snapshot | diff /tmp/before -", 0, "")
+	f.expect("serv-a", setUp+`--apply -y &&
 		sed -i 's/^drill .*/drill all auto=no\nproofs_exclude 192.0.2.10/' /etc/ha.d/haext.cf && hb apply -y && hb witness witness -y && `+ok, 0, "")
 
 	f.expect("client", snapshot+`snapshot >/tmp/before
 		for verb in 'check --peer=all' 'add other -n' 'remove --all -n' 'move notes -n' 'stop notes -n' 'restart notes -n' 'apply -n' 'undo -n' 'tune -n' 'rekey -n' \
-			'rolling -n -- true' 'witness witness -n' 'start notes -n' 'disk replace notes serv-b -n' 'disk grow notes -n' status timeline; do ssh serv-a hb $verb </dev/null; done
+			'rolling -n -- true' 'witness witness -n' 'start notes -n' 'disk replace notes serv-b -n' 'disk grow notes -n' \
+			'disk discard notes serv-b -n' 'node add serv-b -n' 'backup notes -n' 'restore -n true' status timeline; do ssh serv-a hb $verb </dev/null; done
 		ssh serv-b hb drill --standby && snapshot | diff /tmp/before -`, 0, "")
 
 	f.expect("serv-a", `sed -i '/^serv-a/s/$/ count.timer/' /etc/ha.d/haresources && hb apply -y && for i in $(seq 10); do timeout 60 hb move notes -y --force && sleep 2 || exit; done
