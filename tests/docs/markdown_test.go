@@ -111,10 +111,11 @@ func withFonts(macro string, args []string, line string) string {
 var (
 	markedText = regexp.MustCompile(`\\f[BI](.*?)(?:\\f[RP](\([1-9]\))?|$)`)
 	guidePath  = regexp.MustCompile(`^/usr/share/doc/\w+/(\S+\.md\S*)$`)
+	sentence   = regexp.MustCompile(`^[A-Z][a-z]+ [a-z]+ .*[.:]$`)
 	literal    = strings.NewReplacer(`\`, `\\`, "*", `\*`, "<", `\<`, "`", "\\`", "](", `]\(`, "|", `\|`)
 )
 
-// inline shows bold and italic text as code, or as a link if it names a page.
+// inline shows bold and italic text as code, or as a link if it names a page. A whole sentence is a warning, and stays bold.
 func inline(t *testing.T, line string) string {
 	t.Helper()
 	at := markedText.FindStringIndex(line)
@@ -132,6 +133,8 @@ func inline(t *testing.T, line string) string {
 		shown = "[" + text + m[2] + "](" + file + ".md)"
 	} else if guidePath.MatchString(text) {
 		shown = guidePath.ReplaceAllString(text, "[$1](../../$1)")
+	} else if sentence.MatchString(text) {
+		shown = "**" + literal.Replace(text) + "**"
 	}
 	return inline(t, line[:at[0]]) + strings.ReplaceAll(shown+inline(t, line[at[1]:]), "``", "") // Adjacent code is one span.
 }
