@@ -32,6 +32,8 @@ type Options struct {
 	Inverse string `json:"inverse,omitempty"`
 	// Prelude marks a change that does only harm without the rest of its verb. If it is interrupted, other verbs take it back.
 	Prelude bool `json:"prelude,omitempty"`
+
+	withinPlan bool // The change is a step of a plan that the operator has already confirmed.
 }
 
 // Services selects files of the services.
@@ -144,6 +146,7 @@ func Prepare(ctx context.Context, s *run.Session, set files.Set, o Options) (*Ch
 
 // Apply prepares and carries out a change within a step of a longer plan. It does nothing if the files are in effect.
 func Apply(ctx context.Context, s *run.Session, files files.Set, o Options) error {
+	o.withinPlan = true
 	c, err := Prepare(ctx, s, files, o)
 	if err != nil {
 		return err

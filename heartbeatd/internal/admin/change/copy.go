@@ -31,24 +31,10 @@ func EditDrbdd(ctx context.Context, s *run.Session, name string, edit func(stora
 	return onNode(name, s.On(name).WriteConfig(ctx, files.Set{drbddCF: text}, files.Set{drbddCF: next}))
 }
 
-// Removals returns the paths of the services that only the peer has, and that a Push could remove there.
-func Removals(compared *host.Services) (paths []string) {
-	for _, d := range compared.Differences { // They are sorted, so a directory precedes its contents.
-		if d.Ours == nil && !isBelow(d.Path, paths) {
-			paths = append(paths, d.Path)
-		}
-	}
-	return paths
-}
-
-func isBelow(name string, dirs []string) bool {
-	return slices.ContainsFunc(dirs, func(dir string) bool { return samefiles.Below(name, dir) }) || manifest.NewPatterns(dirs).Cover(name)
-}
-
 // Push gives a peer the local files of the cluster and of its services, except drbdd.cf. The texts in replacing, which may be
-// nil, take the place of local ones. It removes only what is in the paths of removable, which the plan must have named. The
+// nil, take the place of local ones. It removes only what the plan has named. The
 // remarks name the files that cannot be made equal, and the directory of the backups.
-func Push(ctx context.Context, s *run.Session, peer string, replacing files.Set, removable []string) (remarks []string, err error) {
+func Push(ctx context.Context, s *run.Session, peer string, replacing files.Set) (remarks []string, err error) {
 	set, err := s.Here.ReadConfig(ctx)
 	if err != nil {
 		return nil, err
@@ -77,11 +63,7 @@ func Push(ctx context.Context, s *run.Session, peer string, replacing files.Set,
 	for _, item := range c.Services.Skipped {
 		remarks = append(remarks, peer+": "+item.Path+"  "+item.Text+"; "+item.Remedy)
 	}
-	kept := slices.DeleteFunc(Removals(c.Services), func(name string) bool { return isBelow(name, removable) })
-	c.Services.Omit(func(name string) bool { return isBelow(name, kept) })
-	for _, name := range kept {
-		remarks = append(remarks, peer+": "+manifest.Printable(name)+`  exists only there and was kept; "hb apply" removes it`)
-	}
+	remarks = append(remarks, keepUnannounced(s, peer, c.Services)...)
 	if !c.Needed() {
 		return remarks, nil
 	}

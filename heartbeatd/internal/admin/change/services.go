@@ -74,6 +74,11 @@ func (c *Change) planServices(ctx context.Context) (err error) {
 			c.saving.pending = c.saving.pending || waits
 			return waits || c.notOfServices(name)
 		})
+		if c.Options.withinPlan {
+			for _, text := range keepUnannounced(c.s, n.name, p) {
+				c.s.Printf("    %s", text)
+			}
+		}
 		c.addServices(n.name, p)
 		if c.history.find(c.ID) == nil {
 			c.planSaving(n, p, wasCompared)

@@ -50,6 +50,8 @@ type Session struct {
 	steps   int
 	input   *bufio.Reader
 
+	removable map[string][]string // by node
+
 	output  sync.Mutex
 	printed time.Time
 }
@@ -246,3 +248,14 @@ func (s *Session) View(ctx context.Context, node string) (cluster.View, error) {
 	v.Health = &verdict
 	return v, nil
 }
+
+// AllowRemovals records the paths of which the plan has said that files in them are removed on a node.
+func (s *Session) AllowRemovals(node string, paths []string) {
+	if s.removable == nil {
+		s.removable = map[string][]string{}
+	}
+	s.removable[node] = paths
+}
+
+// Removable returns the paths of AllowRemovals.
+func (s *Session) Removable(node string) []string { return s.removable[node] }

@@ -297,10 +297,12 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 	if next, err = a.withRecentSettings(ctx, next); err != nil {
 		return err
 	}
-	if _, err := change.Prepare(ctx, a.Session, next, a.record.changeOptions()); err != nil {
+	prepared, err := change.Prepare(ctx, a.Session, next, a.record.changeOptions())
+	if err != nil {
 		return err
 	}
 	change.Show(a.Session, current, next)
+	prepared.AnnounceRemovals()
 	for _, note := range slices.Concat(s.Notes(), syncfsNote(s.Job), s.Job.Hints()) {
 		a.Printf("Note: %s", note)
 	}

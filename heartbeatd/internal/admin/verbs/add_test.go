@@ -9,6 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/configtest"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
@@ -125,4 +126,32 @@ func TestNameAndFileSystemSurviveARepetition(t *testing.T) {
 	if got := fmt.Sprint(again.Addition(conf)); !strings.Contains(got, "/var/lib/mysql::xfs::sync ") || !strings.Contains(got, "group wiki drbddisk::r2") {
 		t.Error(got)
 	}
+}
+
+func TestAddRemovesOnlyWhatItsPlanNames(t *testing.T) {
+	const named, late = "/etc/nginx/own.key", "/etc/nginx/late.key"
+	inBubble(t, withSpareDisk, func(t *testing.T, w *hosttest.World) {
+		for _, n := range w.Nodes {
+			n.Units["nginx.service"], n.Files[nginxConf] = &hosttest.Unit{}, "good\n"
+		}
+		b := w.Nodes["b"]
+		b.Files[named] = "key"
+		if out, _ := hbWith(w, "a", hosttest.Fault{}, "add nginx --vip=192.0.2.30/24 -n"); !strings.Contains(out, named+" exists only on b, and will be removed") {
+			t.Errorf("the plan does not name the file:\n%s", out)
+		}
+		err := hbTo(atPlan(func() { b.Files[late] = "key" }), w, "a", hosttest.Fault{}, "add nginx --vip=192.0.2.30/24 -y")
+		if err != nil || b.Files[named] != "" || b.Files[late] == "" {
+			t.Errorf("b has %q of the named file, and %q of the one that it got after the plan: %v", b.Files[named], b.Files[late], err)
+		}
+	})
+}
+
+// atPlan is an output that runs when a verb shows its plan.
+type atPlan func()
+
+func (f atPlan) Write(p []byte) (int, error) {
+	if strings.Contains(string(p), "Plan:") {
+		f()
+	}
+	return len(p), nil
 }

@@ -35,8 +35,6 @@ type call struct {
 	Args    []string
 	network host.Network
 	options map[string][]string // by long name
-
-	removable map[string][]string // By node: the plan has named these paths, so push may remove files in them.
 }
 
 func (c *call) has(option string) bool { return len(c.options[option]) > 0 }

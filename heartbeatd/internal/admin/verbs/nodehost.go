@@ -17,7 +17,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 	"example.org/classicha.git/internal/wording"
@@ -108,24 +107,13 @@ func (c *call) announceRemovals(ctx context.Context, conf *config.Config, node s
 	if err != nil {
 		return nil, err
 	}
-	paths := change.Removals(compared)
-	for _, name := range paths {
-		c.Printf("Note: %s exists only on %s, and will be removed there; a backup is kept.", manifest.Printable(name), node)
-	}
-	c.allowRemovals(node, paths)
+	change.AnnounceRemovals(c.Session, node, compared)
 	return compared, nil
-}
-
-func (c *call) allowRemovals(node string, paths []string) {
-	if c.removable == nil {
-		c.removable = map[string][]string{}
-	}
-	c.removable[node] = paths
 }
 
 // push copies the local files of the cluster and of its services to a blank node. The texts of own replace the local ones.
 func (c *call) push(ctx context.Context, node string, own files.Set) error {
-	remarks, err := change.Push(ctx, c.Session, node, own, c.removable[node])
+	remarks, err := change.Push(ctx, c.Session, node, own)
 	for _, text := range remarks {
 		c.Printf("    %s", text)
 	}

@@ -194,7 +194,10 @@ func (c *call) checkTuned(ctx context.Context, before *config.Config, mirrors []
 			return err
 		}
 	}
-	_, err = change.Prepare(ctx, c.Session, final, change.Options{})
+	prepared, err := change.Prepare(ctx, c.Session, final, change.Options{})
+	if err == nil {
+		prepared.AnnounceRemovals()
+	}
 	return err
 }
 
