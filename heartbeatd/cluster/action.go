@@ -93,6 +93,10 @@ type (
 		KillAfter map[int]time.Duration
 
 		Only bool // Restart: the resources after From keep running.
+
+		// KillJobs has the monitors with the option kill whose resource has failed another monitor. Their time bounds only
+		// the stop of the jobs of the group's timers, sockets and path units.
+		KillJobs []int
 	}
 
 	// ByHandDone answers a ByHand, at once or at the end of its job.

@@ -83,7 +83,7 @@ func (m *machine) actionFact(action cluster.Action) (fact, bool) {
 		for _, limit := range a.KillAfter {
 			longest = max(longest, limit)
 		}
-		fields["kill_seconds"] = strconv.Itoa(int(longest.Seconds()))
+		fields["kill_seconds"], fields["kill_jobs"] = strconv.Itoa(int(longest.Seconds())), strconv.Itoa(len(a.KillJobs))
 		return fact{words: []string{"job", a.Kind.String(), strings.Join(m.keys(a.Groups), ",")}, fields: fields}, true
 	case cluster.Fence:
 		return fact{words: []string{"fence", a.Node}}, true

@@ -82,6 +82,7 @@ func (n *Node) runJob(j *groups.Job) {
 		run.Keep = n.recovery.MayRunInPart(j.Groups)
 	}
 	run.KillAfter = n.recovery.KillTimes(j, run.Kill, n.services.HasFailedMount)
+	run.KillJobs = n.services.BesideFailed(j.Groups)
 	n.do(run)
 }
 

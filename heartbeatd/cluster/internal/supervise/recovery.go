@@ -117,6 +117,19 @@ func (s *Supervisor) Killable(groups []int) (monitors []int) {
 	return monitors
 }
 
+// BesideFailed returns the monitors of these groups that have the option kill, and whose resource has failed only another monitor.
+func (s *Supervisor) BesideFailed(groups []int) (monitors []int) {
+	for i, m := range s.Monitors {
+		hasFailed := func(o int) bool {
+			return s.Monitors[o].Resource == m.Resource && s.services[o].failing && s.services[o].Action != monitor.Alert
+		}
+		if m.Kill > 0 && !s.services[i].failing && slices.Contains(groups, m.Group) && slices.ContainsFunc(s.groups[m.Group].monitors, hasFailed) {
+			monitors = append(monitors, i)
+		}
+	}
+	return monitors
+}
+
 // Restarted takes the result of a restart. After a successful one the checks begin again, with their grace period.
 func (s *Supervisor) Restarted(i, from int, ok bool, reason string) {
 	m, g := &s.services[i], s.Monitors[i].Group

@@ -67,8 +67,9 @@ type watched struct {
 	stop    context.CancelFunc // ends it; nil: there was none yet
 	dropped bool
 
-	killAfter atomic.Int64 // The running job kills the resource after this time.Duration, unless it is 0.
-	jobBegan  atomic.Pointer[time.Time]
+	killAfter     atomic.Int64 // The running job kills the resource after this time.Duration, unless it is 0.
+	killJobsAfter atomic.Int64 // This is the same for the jobs of the group's timers, sockets and path units.
+	jobBegan      atomic.Pointer[time.Time]
 }
 
 // New returns a Set without monitors.
@@ -206,7 +207,7 @@ func (s *Set) KillJobsAfter(res resource.Resource) (left time.Duration) {
 	const atLeast = 500 * time.Millisecond
 	for _, w := range s.watched {
 		inGroup := slices.ContainsFunc(s.Groups[w.Group].Resources, func(r resource.Resource) bool { return r.Word == res.Word })
-		if limit := time.Duration(w.killAfter.Load()); limit > 0 && inGroup {
+		if limit := time.Duration(w.killJobsAfter.Load()); limit > 0 && inGroup {
 			if own := max(limit-time.Since(*w.jobBegan.Load()), atLeast); left == 0 || own < left {
 				left = own
 			}
@@ -233,7 +234,12 @@ func (s *Set) BeginJob(a cluster.Run) (wait func()) {
 			continue
 		}
 		w.jobBegan.Store(new(time.Now()))
-		w.killAfter.Store(int64(a.KillAfter[i]))
+		limit := a.KillAfter[i]
+		w.killAfter.Store(int64(limit))
+		if slices.Contains(a.KillJobs, i) {
+			limit = w.Kill
+		}
+		w.killJobsAfter.Store(int64(limit))
 		if w.dropped {
 			canceled = append(canceled, w.turn)
 		}

@@ -87,3 +87,16 @@ func TestOnlyARoutineProbeUsesARecentResult(t *testing.T) {
 		}
 	}
 }
+
+func TestJobsAreKilledWithoutTheirService(t *testing.T) {
+	s := oneResource(t, t.TempDir())
+	res := s.Groups[0].Resources[0]
+	s.watched[0].Kill = time.Hour
+	s.BeginJob(cluster.Run{Groups: []int{0}, KillJobs: []int{0}})
+	if s.KillJobsAfter(res) == 0 || s.KillAfter(res) != 0 {
+		t.Errorf("the jobs are killed after %v, and the service after %v", s.KillJobsAfter(res), s.KillAfter(res))
+	}
+	if s.BeginJob(cluster.Run{Groups: []int{0}}); s.KillJobsAfter(res) != 0 {
+		t.Error("the next stop kills the jobs too")
+	}
+}
