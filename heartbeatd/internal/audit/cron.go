@@ -83,7 +83,7 @@ func expandJob(line string, variables map[string]string) (command string, fits b
 
 func (a cronTable) checkJob(pos config.Pos, command string) {
 	texts := []string{command}
-	for _, name := range pathsIn(command) {
+	for _, name := range scriptsIn(command) {
 		if !a.exhausted() {
 			texts = append(texts, a.ownScript(name))
 		}
@@ -99,6 +99,23 @@ func (a cronTable) checkJob(pos config.Pos, command string) {
 			fmt.Sprintf(`begin its command with "hb active %s &&", and install the job on all nodes; or put a timer into the group`, a.groups[f.group].Label()),
 			"the cron job in %s uses %s, which is on the mirror, but it also starts while %s is the standby", pos.File, name, a.Name)
 	}
+}
+
+// scriptsIn returns the paths that a command may run. It follows the shell's quotes, and a cd to an absolute path.
+func scriptsIn(command string) []string {
+	names, dir, previous := pathsIn(command), "", ""
+	for _, word := range splitWords(strings.ReplaceAll(command, `\ `, `\040`)) {
+		switch word = strings.TrimRight(word, ";"); {
+		case path.IsAbs(word) && previous == "cd":
+			dir = word
+		case path.IsAbs(word) && !slices.Contains(names, word):
+			names = append(names, word)
+		case !path.IsAbs(word) && dir != "":
+			names = append(names, path.Join(dir, word))
+		}
+		previous = word
+	}
+	return names
 }
 
 // ownScript returns the text of a script that the operator may have written, or "".
