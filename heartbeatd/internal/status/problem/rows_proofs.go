@@ -110,7 +110,7 @@ A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic f
 		Kind: "storage_full", Severity: Critical, Rank: 112, Traits: OwnWords, Runbook: "the-mirror-is-full",
 		Causes: cannotStore,
 		Next: []Step{findLarge,
-			{Text: "Or, on ext4, lend the service the blocks that are reserved for root. Then delete data in it, and repeat this with resuid=0",
+			{Text: "Or, on ext4, lend a service that does not run as root the blocks that are reserved for root. Then delete data in it, and repeat this with resuid=0",
 				Command: `mount -o remount,resuid=$(find {subject} ! -uid 0 -printf %U -quit) {subject}`, On: "{node}"},
 			growMirror},
 		Manual: "A file system has no free blocks or inodes.\nThe group's services are neither restarted nor moved until it has some.",
