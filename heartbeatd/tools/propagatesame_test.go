@@ -247,13 +247,14 @@ serv-b  /etc/typo  is listed under same, but exists on neither node
 	}
 	write(t, etc("serv-b", "app/mail/key"), "b") // No plan has named it.
 	before = treeOf(t, etc("serv-b"))
-	if remarks, err := change.Push(t.Context(), s, "serv-b", nil, nil); err != nil || len(remarks) != 3 {
+	if remarks, err := change.Push(t.Context(), s, "serv-b", nil); err != nil || len(remarks) != 3 {
 		t.Errorf("hb_init gets the remarks %q and the error %v", remarks, err)
 	}
 	if d := cmp.Diff(before, treeOf(t, etc("serv-b"))); d != "" {
 		t.Errorf("serv-b has changed (-before +after):\n%s", d)
 	}
-	_, err := change.Push(t.Context(), s, "serv-b", nil, []string{etc("serv-a", "app/mail")})
+	s.AllowRemovals("serv-b", []string{etc("serv-a", "app/mail")})
+	_, err := change.Push(t.Context(), s, "serv-b", nil)
 	if _, gone := os.Stat(etc("serv-b", "app/mail")); err != nil || gone == nil {
 		t.Errorf("the directory that the plan has named was not removed: %v", err)
 	}
