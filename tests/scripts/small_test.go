@@ -41,9 +41,11 @@ func TestMailToWithoutMail(t *testing.T) {
 	coverProgram(t, "mail", "/dev/null")
 	coverProgram(t, "sendmail", "/dev/null")
 	cycle(t, nil, "MailTo", "root")
-	testkit.Eventually(t, "the warning", func() bool {
-		return strings.Contains(read("/run/ha-log"), `WARN: the notification "Takeover in progress" to root could not be sent`)
-	})
+	for _, notice := range []string{"Takeover in progress", "Migrating resource away"} { // A late one would reach the next test.
+		testkit.Eventually(t, "the warning", func() bool {
+			return strings.Contains(read("/run/ha-log"), `WARN: the notification "`+notice+`" to root could not be sent`)
+		})
+	}
 }
 
 // An address from a file is no option of the mail program.
