@@ -16,7 +16,7 @@ func TestDiscardsAreBack(t *testing.T) {
 	t.Parallel()
 	r := synced(t, rig.Options{Conf: conf("data-integrity-alg sha1;", "")})
 	discard := []string{"blkdiscard", "-l", "1M", "/dev/drbd0"}
-	r.A.Run(discard...) // a kernel that hears of a refusal here reports the next one
+	r.A.Run(discard...)                                                                           // a kernel that hears of a refusal here reports the next one
 	if res := r.A.Run(discard...); res.Code == 0 || !strings.Contains(res.Out, "not supported") { // The code is 1, or 2 from util-linux 2.39 on.
 		t.Errorf("blkdiscard: exit code %d\n%s", res.Code, res.Out)
 	}
