@@ -34,10 +34,6 @@ func testsOn(node string, v *cluster.View, edited []string) (tests []serviceTest
 
 // run accepts a missing address if the cluster's files change too. nginx binds its addresses when it has accepted everything else.
 func (t serviceTest) run(ctx context.Context, s *run.Session, clusterChanges bool) error {
-	if s.Preview && t.service == "nginx" {
-		s.Printf("Note: nginx tests its files only without -n, because its test creates the logs and caches that they name.")
-		return nil
-	}
 	complaint, untested, err := s.On(t.node).CheckService(ctx, t.service)
 	for _, what := range untested {
 		s.Printf("Warning: %s on %s could not be asked to test %s, so a mistake in it shows only at the next start.", t.service, t.node, manifest.Printable(what))

@@ -624,12 +624,3 @@ func TestApplyTakesBackWhatTheStandbyCouldNotStart(t *testing.T) {
 		hb(t, w, "a", "apply --force -y")
 	})
 }
-
-func TestPreviewDoesNotLetNginxCreateItsLogs(t *testing.T) {
-	inBubble(t, nginxPair, func(t *testing.T, w *hosttest.World) {
-		rewrite(w, "a", nginxConf, "", "invalid\n")
-		if out, err := hbWith(w, "a", hosttest.Fault{}, "apply -n"); !strings.Contains(out, "nginx tests its files only without -n") {
-			t.Fatal(out, err)
-		}
-	})
-}
