@@ -108,9 +108,11 @@ func (d *watchdogDrill) expire(ctx context.Context) error {
 	return d.record(ctx)
 }
 
-// measure returns the check that follows the heartbeats of the peer's present incarnation, and sets the result.
+// measure returns the check that follows the heartbeats of the peer's present incarnation, and sets the result. A status
+// that is delayed makes a heartbeat seem later, so the earliest of the times for the same heartbeat counts.
 func (d *watchdogDrill) measure(fed time.Time) func(cluster.View) (waiting string, err error) {
-	var alive time.Duration
+	var alive time.Duration      // This is the time of the last heartbeat, or later.
+	var arrived [2]time.Duration // These are the times of the last two statuses. The last one was requested after arrived[0].
 	var generation uint64
 	return func(v cluster.View) (string, error) {
 		i := slices.IndexFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == d.peer })
@@ -122,7 +124,11 @@ func (d *watchdogDrill) measure(fed time.Time) func(cluster.View) (waiting strin
 			generation = peer.Generation
 		}
 		if peer.Generation == generation && peer.LastMS >= 0 {
-			alive = max(alive, time.Since(fed)-time.Duration(peer.LastMS)*time.Millisecond)
+			now := time.Since(fed)
+			if last := now - time.Duration(peer.LastMS)*time.Millisecond; last < alive || last >= arrived[0] {
+				alive = max(last, 0)
+			}
+			arrived = [2]time.Duration{arrived[1], now}
 		}
 		switch {
 		case peer.Generation != generation, peer.Status == cluster.StatusDead.String():

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -90,6 +91,33 @@ func TestWatchdogDrillNoticesAQuickBoot(t *testing.T) {
 		}
 		if waiting, err := check(v); err != nil || (waiting == "") != (generation == 8) {
 			t.Errorf("generation %d: waiting for %q, %v", generation, waiting, err)
+		}
+	}
+}
+
+// A status that arrives late makes the last heartbeat seem later than it was.
+func TestASlowStatusDoesNotMakeAWatchdogLate(t *testing.T) {
+	for reset, want := range map[time.Duration]cluster.WatchdogResult{4 * time.Second: cluster.WatchdogPassed, 5 * time.Second: cluster.WatchdogLate} {
+		for slow := range 16 {
+			synctest.Test(t, func(t *testing.T) {
+				d := watchdogDrill{peerDrill: peerDrill{peer: "b"}, result: cluster.WatchdogDrill{TimeoutMS: 4000}}
+				fed := time.Now()
+				check := d.measure(fed)
+				for i, waiting := 0, "start"; waiting != "" && i < 100; i++ {
+					time.Sleep(500 * time.Millisecond)
+					peer := cluster.NodeView{Name: "b", Status: "active", Generation: 1, LastMS: max(time.Since(fed)-reset, 0).Milliseconds()}
+					if peer.LastMS >= 3000 {
+						peer.Status = cluster.StatusDead.String()
+					}
+					if i == slow {
+						time.Sleep(time.Second)
+					}
+					waiting, _ = check(cluster.View{Nodes: []cluster.NodeView{peer}})
+				}
+				if d.result.Result != want {
+					t.Errorf("a reset after %s, with a delay of status %d: got %+v", reset, slow, d.result)
+				}
+			})
 		}
 	}
 }
