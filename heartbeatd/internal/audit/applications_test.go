@@ -33,6 +33,7 @@ func TestFilesOfAnApplication(t *testing.T) {
 			"/etc/letsencrypt/archive/mail/1.pem": pem, "/etc/letsencrypt/accounts/ca/directory/34cd/": ""},
 			"", "/etc/nginx /etc/letsencrypt/accounts/ca/directory/12ab /etc/letsencrypt/archive/a /etc/letsencrypt/live/a /etc/letsencrypt/renewal/a.conf"},
 		{"haproxy", tree{"/etc/haproxy/haproxy.cfg": "ca-base /etc/ssl\nbind :443 ssl crt /etc/ssl/a.pem\n# crt /etc/ssl/b.pem", "/etc/ssl/a.pem": pem, "/etc/ssl/b.pem": pem}, "", "/etc/haproxy /etc/ssl/a.pem"},
+		{"haproxy", tree{"/etc/haproxy/haproxy.cfg": "bind :443 ssl crt /etc/ssl/a.pem# crt /etc/ssl/b.pem", "/etc/ssl/a.pem": pem, "/etc/ssl/b.pem": pem}, "", "/etc/haproxy /etc/ssl/a.pem"},
 		{"haproxy", tree{"/etc/haproxy/haproxy.cfg": "bind :443 ssl crt /etc/ssl/sites/ crt-list /etc/ssl/list", "/etc/ssl/sites/a.pem": pem, "/etc/ssl/list": "/etc/ssl/b.pem [alpn h2] b", "/etc/ssl/b.pem": pem},
 			"", "/etc/haproxy /etc/ssl/b.pem /etc/ssl/list /etc/ssl/sites"},
 		{"php8.2-fpm", tree{"/etc/php/": ""}, "", "/etc/php"},

@@ -39,7 +39,7 @@ func (a *audit) certificates(s service, configuration []string) (paths []string)
 		}
 	}
 	if s.is("haproxy") || s.is("dovecot") || s.is("cyrus") { // startFiles does not know their syntax.
-		named = a.pemFiles(configuration)
+		named = a.pemFiles(s, configuration)
 	}
 	for _, name := range named {
 		switch target := a.resolve(name).path; {
@@ -107,10 +107,9 @@ func (a *audit) configFiles(configuration []string) (files []string) {
 }
 
 // pemFiles returns those that the configuration names in a line about TLS.
-func (a *audit) pemFiles(configuration []string) (found []string) {
+func (a *audit) pemFiles(s service, configuration []string) (found []string) {
 	for _, file := range a.configFiles(configuration) {
-		text, _ := a.read(file)
-		for line := range strings.Lines(text) {
+		for line := range strings.Lines(a.readFor(s, file)) {
 			if aboutTLS.MatchString(line) {
 				found = append(found, a.pemsIn(line)...)
 			}

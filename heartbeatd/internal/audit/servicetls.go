@@ -47,8 +47,7 @@ func (i Instance) TLS() TLSSettings {
 		})
 	case s.is("haproxy"):
 		for _, file := range a.configFiles(s.stock.Config) {
-			text, _ := a.read(file)
-			t.addPorts(text, false)
+			t.addPorts(a.readFor(s, file), false)
 		}
 	default:
 		return t

@@ -31,6 +31,7 @@ var tlsPorts = []struct{ word, file, text, want string }{
 	{"nginx", "/etc/nginx/nginx.conf", "server { listen 80; listen [::]:8443 ssl http2;\n listen 8443;\n listen 443 ssl proxy_protocol; } # listen 1 ssl;", "map[80:false 443:false 8443:true]"},
 	{"apache2", "/etc/apache2/apache2.conf", "Listen 80\nListen 9443 https\n<VirtualHost *:8443>\n SSLEngine on\n</VirtualHost>\n<VirtualHost *:81>\n</VirtualHost>", "map[8443:true 9443:true]"},
 	{"haproxy", "/etc/haproxy/haproxy.cfg", "frontend a\n bind :443\n bind 192.0.2.10:444 ssl crt /x\n", "map[443:false 444:true]"},
+	{"haproxy", "/etc/haproxy/haproxy.cfg", "frontend a\n bind :80# ssl\n bind :443 name a\\#b ssl#1\n", "map[80:false 443:true]"},
 	{"redis-server", "/etc/redis/redis.conf", "port 6379\ntls-port 6380\n", "map[6380:true]"},
 }
 

@@ -99,8 +99,19 @@ var webDirective = regexp.MustCompile(`(?i)(?:^|[;{}])\s*(include|includeoptiona
 
 var quotedOrComment = regexp.MustCompile(`(?m)("[^"\n]*"|'[^'\n]*')|(^|[\s;{}])#.*`)
 
-// withoutComments takes the text of a web server or a proxy. A # within a word or in quotes belongs to the value.
+// withoutComments takes the text of a web or mail server. A # within a word or in quotes belongs to the value.
 func withoutComments(text string) string { return quotedOrComment.ReplaceAllString(text, "$1$2") }
+
+var escapedOrComment = regexp.MustCompile(`("[^"\n]*"|'[^'\n]*'|\\.)|#.*`)
+
+// readFor returns a file for withoutComments. HAProxy also begins a comment within a word.
+func (a *audit) readFor(s service, file string) string {
+	text, _ := a.read(file)
+	if s.is("haproxy") {
+		return escapedOrComment.ReplaceAllString(text, "$1")
+	}
+	return text
+}
 
 // webSyntax reads the files of both servers. A directive can occur often, so each path becomes the name of a setting.
 func webSyntax(base string, directive *regexp.Regexp) syntax {
