@@ -16,8 +16,9 @@ func TestDiscardsAreBack(t *testing.T) {
 	t.Parallel()
 	r := synced(t, rig.Options{Conf: conf("data-integrity-alg sha1;", "")})
 	discard := []string{"blkdiscard", "-l", "1M", "/dev/drbd0"}
-	r.A.Run(discard...)                                                                           // a kernel that hears of a refusal here reports the next one
-	if res := r.A.Run(discard...); res.Code == 0 || !strings.Contains(res.Out, "not supported") { // The code is 1, or 2 from util-linux 2.39 on.
+	r.A.Run(discard...) // a kernel that hears of a refusal here reports the next one
+	// The exit code is 1, or 2 from util-linux 2.39 on.
+	if res := r.A.Run(discard...); res.Code != 1 && res.Code != 2 || !strings.Contains(res.Out, "not supported") {
 		t.Errorf("blkdiscard: exit code %d\n%s", res.Code, res.Out)
 	}
 	if want := "To make discards and fstrim work again, fix the cause, then do a switchover (hb move GROUP)"; !strings.Contains(logOf(t, r.A), want) {
