@@ -34,7 +34,7 @@ func testsOn(node string, v *cluster.View, edited []string) (tests []serviceTest
 
 // run accepts a missing address if the cluster's files change too. nginx binds its addresses when it has accepted everything else.
 func (t serviceTest) run(ctx context.Context, s *run.Session, clusterChanges bool) error {
-	complaint, untested, err := s.On(t.node).CheckService(ctx, t.service)
+	complaint, untested, err := s.On(t.node).CheckService(ctx, t.service, s.Preview)
 	for _, what := range untested {
 		s.Printf("Warning: %s on %s could not be asked to test %s, so a mistake in it shows only at the next start.", t.service, t.node, manifest.Printable(what))
 	}

@@ -41,7 +41,7 @@ func TestCheckOfPostgreSQLCoversItsStart(t *testing.T) {
 		`printf "shared_preload_libraries='plpgsql'\nport=6543" >>postgresql.conf`: "",
 	} {
 		sh(prelude + "cd $dir; " + edit)
-		complaint, untested, err := m.CheckService(t.Context(), "postgresql")
+		complaint, untested, err := m.CheckService(t.Context(), "postgresql", false)
 		starts := sh(prelude+"ctl restart >/dev/null 2>&1 || echo fails; cp *.conf $dir; ctl restart >/dev/null 2>&1") == ""
 		if err != nil || want == "" && slices.Contains(untested, "port") != strings.Contains(edit, "port=") || strings.Contains(fmt.Sprint(untested), "pg_hba") ||
 			!strings.Contains(complaint, want) || starts != (complaint == "") {
@@ -51,7 +51,7 @@ func TestCheckOfPostgreSQLCoversItsStart(t *testing.T) {
 	checkSyncfs(t, m, etc)
 	sh(prelude + "$pg/bin/postgres -C recovery_init_sync_method -D $dir | grep -x syncfs")
 	sh(prelude + "echo 'local all all reject' >$dir/pg_hba.conf; ctl restart")
-	if complaint, untested, _ := m.CheckService(t.Context(), "postgresql"); complaint != "" || len(untested) != 1 {
+	if complaint, untested, _ := m.CheckService(t.Context(), "postgresql", false); complaint != "" || len(untested) != 1 {
 		t.Errorf("a server that refuses the login: got %q and %q, want an untested file", complaint, untested)
 	}
 }

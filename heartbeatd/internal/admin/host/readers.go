@@ -10,6 +10,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -31,8 +32,9 @@ type Readers interface {
 	// CheckDrbdd returns why the installed drbdd would not start with a drbdd.cf, or "".
 	CheckDrbdd(ctx context.Context, text string) (refusal string, err error)
 	// CheckService lets a row of package services test its installed files. It returns the complaint, or "" if there is
-	// none or the service has no such test, and the files that the test has had to leave out.
-	CheckService(ctx context.Context, name string) (complaint string, untested []string, err error)
+	// none or the service has no such test, and the files that the test has had to leave out. In a preview the test
+	// cannot write: nginx would create the logs and caches that its files name.
+	CheckService(ctx context.Context, name string, preview bool) (complaint string, untested []string, err error)
 	// Check runs hb_check on the installed files. If running names nodes, it also tests the fence devices, of which none
 	// may report one of those nodes as off.
 	Check(ctx context.Context, running []string) (Findings, error)
@@ -188,8 +190,8 @@ func (m *machine) CheckDrbdd(ctx context.Context, text string) (string, error) {
 	return drbddcf.Refusal(out), err
 }
 
-func (m *machine) CheckService(ctx context.Context, name string) (complaint string, untested []string, err error) {
-	out, err := m.read(ctx, "configuration.check_service", name, path.Dir(m.dir))
+func (m *machine) CheckService(ctx context.Context, name string, preview bool) (complaint string, untested []string, err error) {
+	out, err := m.read(ctx, "configuration.check_service", name, path.Dir(m.dir), strconv.FormatBool(preview))
 	for line := range strings.Lines(out) {
 		if file, is := strings.CutPrefix(line, "untested "); is {
 			untested = append(untested, strings.TrimSpace(file))

@@ -175,7 +175,7 @@ func (h *twin) CheckDrbdd(ctx context.Context, text string) (string, error) {
 	return get(ctx, h, "CheckDrbdd", func() (string, error) { return drbddRefusal(text), nil })
 }
 
-func (h *twin) CheckService(ctx context.Context, name string) (complaint string, untested []string, err error) {
+func (h *twin) CheckService(ctx context.Context, name string, _ bool) (complaint string, untested []string, err error) {
 	complaint, err = get(ctx, h, "CheckService", func() (string, error) {
 		if strings.Contains(h.serviceConf(name), "invalid") {
 			return name + ".conf has an invalid line", nil

@@ -34,6 +34,7 @@ The rejected ones are kept in /var/lib/heartbeat/changes.
 The files of the services are the resource scripts, the units, and the paths under "same" in haext.cf.
 They are copied from the node on which you run the verb, which refuses if a peer has a later change. A service reads them at its next start or reload.
 PostgreSQL on Debian, MariaDB, nginx, Apache, HAProxy, Dovecot and Samba test them first, on the node where they run.
+With -n that test cannot write, so it may miss a log or a cache that nginx cannot create.
 With automatic drills, the standby then starts each group in a sandbox. If that has worked before and now fails twice, other than by a timeout, the previous files are restored.
 
 A rollback and "hb undo" take the previous version of such a file from the peer. If all nodes have the edit, or there is only one node,

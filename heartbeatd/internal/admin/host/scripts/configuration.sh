@@ -120,10 +120,24 @@ check_drbdd() {
 	esac
 }
 
-# complaint PROGRAM ARGUMENT... prints the output of an installed program that fails.
+# This script runs its arguments in a mount namespace of its own. nginx stops at the first file that it cannot write, so its
+# usual ones are covered with /dev/null.
+# shellcheck disable=SC2016
+read_only='findmnt -lno TARGET -t btrfs,ext2,ext3,ext4,f2fs,overlay,tmpfs,xfs,zfs | while read -r dir; do mount -o remount,bind,ro "$dir"; done 2>/dev/null
+for file in /run/nginx.pid /var/log/nginx/*log; do [ ! -f "$file" ] || mount --bind /dev/null "$file"; done
+exec "$@"'
+
+# complaint PROGRAM ARGUMENT... prints the output of an installed program that fails. If $preview is true, the program cannot write.
 complaint() {
 	command -v "$1" >/dev/null || return 0
-	said=$(timeout 60 "$@" 2>&1 >/dev/null) || printf '%s\n' "${said:-$1 has failed}" | tail -n 10
+	if [ "${preview-}" = true ] && unshare -m true 2>/dev/null; then
+		# With slave, the namespace does not keep a mirror mounted.
+		said=$(LC_ALL=C timeout 60 unshare -m --propagation slave sh -c "$read_only" sh "$@" 2>&1 >/dev/null) && return 0
+		! printf '%s\n' "$said" | grep '\[emerg\]' | grep -q 'Read-only file system' || return 0
+	else
+		said=$(timeout 60 "$@" 2>&1 >/dev/null) && return 0
+	fi
+	printf '%s\n' "${said:-$1 has failed}" | tail -n 10
 }
 
 # With -C as its first option, postgres reads its settings and runs as root.
@@ -186,8 +200,9 @@ use_syncfs() {
 	pg_sql 'ALTER SYSTEM SET recovery_init_sync_method = syncfs'
 }
 
-# check_service NAME ETC prints complaints, and "untested NAME" for each file or setting that it cannot test.
+# check_service NAME ETC PREVIEW prints complaints, and "untested NAME" for each file or setting that it cannot test.
 check_service() {
+	preview=$3
 	case $1 in
 	nginx) complaint nginx -t -q ;;
 	apache) complaint apachectl -t ;;
