@@ -253,7 +253,7 @@ serv-b  /etc/typo  is listed under same, but exists on neither node
 	if d := cmp.Diff(before, treeOf(t, etc("serv-b"))); d != "" {
 		t.Errorf("serv-b has changed (-before +after):\n%s", d)
 	}
-	s.AllowRemovals("serv-b", []string{etc("serv-a", "app/mail")})
+	s.Removals = map[string][]string{"serv-b": {etc("serv-a", "app/mail")}}
 	_, err := change.Push(t.Context(), s, "serv-b", nil)
 	if _, gone := os.Stat(etc("serv-b", "app/mail")); err != nil || gone == nil {
 		t.Errorf("the directory that the plan has named was not removed: %v", err)

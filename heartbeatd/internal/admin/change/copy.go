@@ -63,7 +63,7 @@ func Push(ctx context.Context, s *run.Session, peer string, replacing files.Set)
 	for _, item := range c.Services.Skipped {
 		remarks = append(remarks, peer+": "+item.Path+"  "+item.Text+"; "+item.Remedy)
 	}
-	remarks = append(remarks, keepUnannounced(s, peer, c.Services)...)
+	remarks = append(remarks, keepOthers(peer, c.Services, announced(s, peer))...)
 	if !c.Needed() {
 		return remarks, nil
 	}

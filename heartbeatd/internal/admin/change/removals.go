@@ -32,7 +32,10 @@ func AnnounceRemovals(s *run.Session, peer string, compared *host.Services) {
 	for _, name := range paths {
 		s.Printf("Note: %s exists only on %s, and will be removed there; a backup is kept.", manifest.Printable(name), peer)
 	}
-	s.AllowRemovals(peer, paths)
+	if s.Removals == nil {
+		s.Removals = map[string][]string{}
+	}
+	s.Removals[peer] = paths
 }
 
 // AnnounceRemovals is for a verb that shows its own plan, and later calls Apply.
@@ -44,9 +47,26 @@ func (c *Change) AnnounceRemovals() {
 	}
 }
 
-// keepUnannounced takes the other removals out of a comparison.
-func keepUnannounced(s *run.Session, peer string, compared *host.Services) (remarks []string) {
-	kept := slices.DeleteFunc(removals(compared), func(name string) bool { return isBelow(name, s.Removable(peer)) })
+// announced returns the test for the removals on a peer that the verb's plan has named.
+func announced(s *run.Session, peer string) func(name string) bool {
+	return func(name string) bool { return isBelow(name, s.Removals[peer]) }
+}
+
+// mayRemove is announced for a change. One that is resumed has the paths of its plan in its record.
+func (c *Change) mayRemove(peer string) func(name string) bool {
+	switch {
+	case c.history.find(c.ID) != nil:
+		planned := slices.Concat(c.Saved[peer], c.servicePaths())
+		return func(name string) bool { return slices.Contains(planned, name) }
+	case c.Options.withinPlan:
+		return announced(c.s, peer)
+	}
+	return func(string) bool { return true } // Its own plan is yet to be shown.
+}
+
+// keepOthers takes the removals that are not allowed out of a comparison.
+func keepOthers(peer string, compared *host.Services, allowed func(name string) bool) (remarks []string) {
+	kept := slices.DeleteFunc(removals(compared), allowed)
 	compared.Omit(func(name string) bool { return isBelow(name, kept) })
 	for _, name := range kept {
 		remarks = append(remarks, peer+": "+manifest.Printable(name)+`  exists only there and was kept; "hb apply" removes it`)

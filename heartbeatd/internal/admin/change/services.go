@@ -74,10 +74,8 @@ func (c *Change) planServices(ctx context.Context) (err error) {
 			c.saving.pending = c.saving.pending || waits
 			return waits || c.notOfServices(name)
 		})
-		if c.Options.withinPlan {
-			for _, text := range keepUnannounced(c.s, n.name, p) {
-				c.s.Printf("    %s", text)
-			}
+		for _, text := range keepOthers(n.name, p, c.mayRemove(n.name)) {
+			c.s.Printf("    %s", text)
 		}
 		c.addServices(n.name, p)
 		if c.history.find(c.ID) == nil {

@@ -43,14 +43,15 @@ type Session struct {
 	Nodes []string // These are all nodes in the order of ha.cf, including those that cannot be reached.
 	Here  host.Local
 
+	// Removals has, for each peer, the paths of which the confirmed plan has said that they are removed there.
+	Removals map[string][]string
+
 	network host.Network
 	hosts   map[string]host.Host // by name
 	missing map[string]error
 	release func() // It is set while this verb has the lock.
 	steps   int
 	input   *bufio.Reader
-
-	removable map[string][]string // by node
 
 	output  sync.Mutex
 	printed time.Time
@@ -248,14 +249,3 @@ func (s *Session) View(ctx context.Context, node string) (cluster.View, error) {
 	v.Health = &verdict
 	return v, nil
 }
-
-// AllowRemovals records the paths of which the plan has said that files in them are removed on a node.
-func (s *Session) AllowRemovals(node string, paths []string) {
-	if s.removable == nil {
-		s.removable = map[string][]string{}
-	}
-	s.removable[node] = paths
-}
-
-// Removable returns the paths of AllowRemovals.
-func (s *Session) Removable(node string) []string { return s.removable[node] }

@@ -82,6 +82,8 @@ type addition struct {
 
 	Autostart bool `json:",omitempty"` // libvirt started the guest at boot.
 
+	Removals map[string][]string `json:",omitempty"` // See run.Session.
+
 	finished bool // This process has removed the record.
 }
 
@@ -244,7 +246,8 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 			return nil, err
 		}
 	}
-	record := &addition{Job: job, Progress: old.Progress, VIP: answers.Address, Name: answers.Name, Secret: answers.Secret, Local: answers.Local, Autostart: old.Autostart}
+	record := &addition{Job: job, Progress: old.Progress, VIP: answers.Address, Name: answers.Name, Secret: answers.Secret, Local: answers.Local,
+		Autostart: old.Autostart, Removals: old.Removals}
 	a := &adding{call: c, record: record, nodes: c.setupCluster(job), state: &storage.State{Job: job, Progress: old.Progress},
 		texts: append(answers.Addition(conf), guestMonitor(record.service(), conf)...)}
 	if guestName(record.service()) != "" || slices.ContainsFunc(job.Services, func(s storage.Service) bool { return c.Here.Layout(s.Word).NeedsRelease2() }) {
@@ -302,7 +305,12 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 		return err
 	}
 	change.Show(a.Session, current, next)
-	prepared.AnnounceRemovals()
+	if a.Resumes { // No operator sees this plan.
+		a.Removals = a.record.Removals
+	} else {
+		prepared.AnnounceRemovals()
+		a.record.Removals = a.Removals
+	}
 	for _, note := range slices.Concat(s.Notes(), syncfsNote(s.Job), s.Job.Hints()) {
 		a.Printf("Note: %s", note)
 	}

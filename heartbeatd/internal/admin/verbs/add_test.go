@@ -146,6 +146,28 @@ func TestAddRemovesOnlyWhatItsPlanNames(t *testing.T) {
 	})
 }
 
+func TestAResumedAdditionRemovesOnlyWhatItsPlanNamed(t *testing.T) {
+	const named, late = "/etc/nginx/own.key", "/etc/nginx/late.key"
+	world := func(t *testing.T) *hosttest.World {
+		w := withSpareDisk(t)
+		for name, n := range w.Nodes {
+			n.Units["nginx.service"], n.Files[nginxConf] = &hosttest.Unit{DataDir: "/srv/www", Enabled: name == "a", Running: name == "a"}, "good\n"
+		}
+		w.Nodes["a"].Dirs["/srv/www"], w.Nodes["b"].Files[named] = &hosttest.Data{}, "key"
+		w.Settle()
+		return w
+	}
+	inBubble(t, world, func(t *testing.T, w *hosttest.World) {
+		killAt(t, world, w, "a", "add nginx --disk=/dev/sdd --vip=192.0.2.30/24 -y", "a.Retire")
+		b := w.Nodes["b"]
+		b.Files[late] = "key"
+		out := hb(t, w, "a", w.Nodes["a"].Files[hosttest.ResumeFile])
+		if b.Files[named] != "" || b.Files[late] == "" {
+			t.Errorf("b has %q of the named file, and %q of the one that it got after the plan:\n%s", b.Files[named], b.Files[late], out)
+		}
+	})
+}
+
 // atPlan is an output that runs when a verb shows its plan.
 type atPlan func()
 

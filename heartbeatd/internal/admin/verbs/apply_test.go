@@ -132,6 +132,23 @@ func TestAnInterruptedChangeOfAVirtualIPIsReportedAndFinished(t *testing.T) {
 	})
 }
 
+func TestAResumedChangeRemovesOnlyWhatItsPlanNamed(t *testing.T) {
+	world := func(t *testing.T) *hosttest.World {
+		w := servicePair(t)
+		editWeb(w)
+		return w
+	}
+	inBubble(t, world, func(t *testing.T, w *hosttest.World) {
+		killAt(t, world, w, "a", "apply -y", "a.ArmResume")
+		b := w.Nodes["b"]
+		b.Files["/etc/web/late"] = "key"
+		out := hb(t, w, "a", w.Nodes["a"].Files[hosttest.ResumeFile])
+		if b.Files["/etc/web/access"] != "" || b.Files["/etc/web/late"] == "" {
+			t.Errorf("b has %q of the named file, and %q of the one that it got after the plan:\n%s", b.Files["/etc/web/access"], b.Files["/etc/web/late"], out)
+		}
+	})
+}
+
 func TestThePeerIsReadyToResumeBeforeItGetsANewAddress(t *testing.T) {
 	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
 		editWeb(w)

@@ -58,8 +58,9 @@ func (r *restoration) configSteps() []run.Step {
 	}
 	if peers := r.Reached()[1:]; len(same) > 0 && len(peers) > 0 { // The files are not here yet, so they cannot be compared.
 		install += " Files in " + change.List(same) + " that " + r.Local + " lacks are removed on " + change.List(peers) + "; a backup is kept."
+		r.Removals = map[string][]string{}
 		for _, node := range peers {
-			r.AllowRemovals(node, same)
+			r.Removals[node] = same
 		}
 	}
 	steps := []run.Step{
