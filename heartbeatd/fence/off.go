@@ -26,6 +26,12 @@ func (d Device) wantsOff() bool {
 	return d.param("action") == "off" || d.param("pcmk_reboot_action") == "off"
 }
 
+// DefersPowerWait reports whether the pause that the agent makes after a power-off is made before the power-on instead.
+// fence_ipmilan sleeps before it first reads the result, and the failover would wait for that.
+func (d Device) DefersPowerWait() bool {
+	return d.Type == "fence_ipmilan" && d.param("power_wait") == "" && d.param("power-wait") == ""
+}
+
 // Cycles reports whether the agent's reboot is a command of its own, by the operator's choice or by default. Off and on
 // are no substitute for it: the off of fence_gce waits for a shutdown, and the on of fence_sbd restores no power.
 func (d Device) Cycles() bool {

@@ -9,9 +9,11 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/internal/infile"
+	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/redact"
 )
 
@@ -88,11 +90,17 @@ func PlugIsOff(d fence.Device, node string, res Result) bool {
 	return node != "" && d.ChecksPlug() && res.Err == nil && res.Exit == statusOff
 }
 
+// powerWait is the default power_wait of fence_ipmilan. A BMC may ignore an "on" that follows its "off" at once.
+const powerWait = 2 * time.Second
+
 // FencePower takes a node's power at a device away, or gives it back.
 func (r *Runner) FencePower(ctx context.Context, d fence.Device, node string, on bool) Result {
 	op, word := fenceOff, "off"
 	if on {
 		op, word = fenceOn, "on"
+	}
+	if on && d.DefersPowerWait() && !pace.Sleep(ctx, powerWait) {
+		return Result{Path: d.Type, Exit: 1, Err: ctx.Err()}
 	}
 	r.log(entityHB, "info", fmt.Sprintf("Switching node %s %s with [%s]%s", node, word, DescribeDevice(d), atPlug(d, node)))
 	res := r.fenceRun(ctx, d, op, node)
@@ -306,6 +314,9 @@ func agentInput(d fence.Device, op fenceOp, node string) (string, error) {
 		} else if p.Value == d.Plug(node) { // pcmk_host_argument=nodename
 			nodename = p.Value
 		}
+	}
+	if action == "off" && d.DefersPowerWait() {
+		in.WriteString("power_wait=0\n")
 	}
 	in.WriteString("action=" + action + "\n")
 	if node != "" {
