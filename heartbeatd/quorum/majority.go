@@ -42,5 +42,8 @@ func Confirmed(others []time.Time) time.Time {
 // tenth longer from the receipt of its last packet, which was later. So the one is over before the other, if no clock
 // runs ten per cent faster than another.
 
+// leastMargin allows for a reset or a watchdog that is a little late, which does not depend on the timings.
+const leastMargin = 800 * time.Millisecond
+
 // Waits is how long others wait for a node that has to stop within a time.
-func Waits(within time.Duration) time.Duration { return within + within/10 }
+func Waits(within time.Duration) time.Duration { return within + max(within/10, leastMargin) }

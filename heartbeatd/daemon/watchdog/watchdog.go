@@ -19,6 +19,7 @@ import (
 	"unsafe"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/hlog"
 
 	"golang.org/x/sys/unix"
@@ -91,6 +92,15 @@ const margin = 10 * time.Millisecond
 // Timeout is the time in whole seconds that is asked from the device.
 func Timeout(deadtime time.Duration) int {
 	return int((deadtime + margin + time.Second - 1) / time.Second)
+}
+
+// Deadtime returns the time from which the timeout follows. Heartbeat uses deadtime itself. Where the stop time or a
+// confirmed power-off protects the failover, the timeout is at least 4 s, so that a short stall does not reset the node.
+func Deadtime(c *config.Config) time.Duration {
+	if c.Ext.Quorum.Policy == quorum.Stop || c.Ext.FenceInSteps && c.HA.FencingConfigured() {
+		return max(c.HA.Deadtime, 3*time.Second)
+	}
+	return c.HA.Deadtime
 }
 
 // Open opens and arms the device; nil if that fails, which is logged. From here

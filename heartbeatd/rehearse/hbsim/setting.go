@@ -20,7 +20,7 @@ func setting(c *config.Config, dir string, past []*timeline.Episode) rehearse.Se
 		Mirrors: sysenv.Mirrors(dir).List, LinkOf: func(m config.Mirror) string { return replicationLink(c.HA, m) },
 	}
 	if c.HA.Watchdog != "" {
-		s.Watchdog = time.Duration(watchdog.Timeout(c.HA.Deadtime)) * time.Second
+		s.Watchdog = time.Duration(watchdog.Timeout(watchdog.Deadtime(c))) * time.Second
 	}
 	if s.Config.PauseWithoutQuorum {
 		s.Pausable = pausable.Groups(context.Background(), c, dir)
