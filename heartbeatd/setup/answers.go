@@ -53,6 +53,7 @@ type Answers struct {
 	Groups   []string // further lines of haresources
 	Lines    []Line
 	Slow     bool // --timings=slow
+	Fast     bool // --timings=fast
 	Pausable bool // All groups have a mirror and can be paused, so a short stop time is enough.
 
 	Gateway   netip.Addr // the ping node; not valid: none

@@ -9,9 +9,11 @@ import (
 // arbitrated reports whether the answers name a fence device or a witness.
 func (a *Answers) arbitrated() bool { return len(a.Devices) > 0 || a.Witness != "" }
 
-// settings returns the settings of the cluster that the answers describe. The lines of --set are the operator's values.
-func (a *Answers) settings() design.Settings {
-	c := design.Cluster{Nodes: len(a.Nodes), Links: a.linkCount(), Witness: a.Witness, Slow: a.Slow, Pausable: a.Pausable, Own: design.Values{},
+func (a *Answers) settings() design.Settings { return a.cluster().Settings() }
+
+// cluster returns the cluster that the answers describe. The lines of --set are the operator's values.
+func (a *Answers) cluster() design.Cluster {
+	c := design.Cluster{Nodes: len(a.Nodes), Links: a.linkCount(), Witness: a.Witness, Timings: a.timings(), Pausable: a.Pausable, Own: design.Values{},
 		Clients: a.Address != "" || len(a.Groups) > 0, Legacy: a.sets("auto_failback", "legacy")}
 	for _, d := range a.Devices {
 		c.Devices = append(c.Devices, d.Type)
@@ -27,5 +29,5 @@ func (a *Answers) settings() design.Settings {
 			c.Devices = append(c.Devices, words[2])
 		}
 	}
-	return c.Settings()
+	return c
 }

@@ -218,7 +218,7 @@ func (a *Answers) serviceLines(t *text, listed []string) {
 		// A monitor line replaces "all" for its resource, so the status needs a line too.
 		if unique := slices.Index(all, word) == i && !slices.Contains(all[i+1:], word); l.Monitor != "" && unique && !a.sets("monitor", word) {
 			t.line("monitor %s", word)
-			t.line("monitor %s %s", word, l.Monitor)
+			t.line("monitor %s %s", word, services.Paced(l.Monitor, a.Fast))
 		}
 	}
 	if len(same) > 0 {

@@ -3,6 +3,7 @@ package setup
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -13,14 +14,28 @@ import (
 
 // This file takes the choice of timings, and derives the expected outage.
 
-// SetTimings takes normal or slow.
+// SetTimings takes fast, normal or slow.
 func (a *Answers) SetTimings(s string) error {
-	if s != "normal" && s != "slow" {
-		return fmt.Errorf(`%q is not valid; use normal or slow, or set a time with --set="deadtime 8"`, s)
+	t, err := design.ParseTimings(s)
+	if err != nil {
+		return fmt.Errorf(`%w, or set a time with --set="deadtime 8"`, err)
 	}
-	a.Slow = s == "slow"
+	a.Slow, a.Fast = t == design.Slow, t == design.Fast
 	return nil
 }
+
+func (a *Answers) timings() design.Timings {
+	switch {
+	case a.Fast:
+		return design.Fast
+	case a.Slow:
+		return design.Slow
+	}
+	return design.Normal
+}
+
+// CheckTimings fails if the cluster cannot have the fast timings. It needs the links, which are detected after Check.
+func (a *Answers) CheckTimings() error { return a.cluster().CheckTimings() }
 
 // linkCount returns the number of interfaces and serial ports that carry heartbeats.
 func (a *Answers) linkCount() int {
@@ -47,17 +62,30 @@ func seconds(d time.Duration) int { return int((d + time.Second - 1) / time.Seco
 // StopSeconds returns the stop time of no_quorum. It leaves the scripts 15 s, and one more pause that deadtime tolerates.
 func StopSeconds(deadtime time.Duration) int { return design.StopSeconds(deadtime) }
 
+// agent is the time that a fast BMC needs for a status call, or for a node that is already off.
+const agent = time.Second
+
+// powerOff returns the time for fencing a node that has power. It includes the usual pause of an agent.
+func powerOff(devices []Device, ext *config.Ext) time.Duration {
+	pauses := func(d Device) bool {
+		return d.Type != "fence_ipmilan" || slices.ContainsFunc(d.Params, func(p string) bool { return strings.HasPrefix(p, "power_wait=") })
+	}
+	if len(devices) == 0 || !ext.FenceInSteps || slices.ContainsFunc(devices, pauses) {
+		return 4 * agent
+	}
+	return 2 * agent
+}
+
 // ExpectedOutage returns a sentence about the time until a failover begins.
 func (a *Answers) ExpectedOutage() string {
 	if len(a.Nodes) == 1 {
 		return "A single node restarts failed services, but has no failover. Add the second node later with: hb node add HOST"
 	}
-	const agent = time.Second // A fast BMC needs this for a status call or for a node that is already off.
 	ha, ext := a.ha(), a.ext()
 	off, hung := ha.Deadtime, ha.Deadtime
 	switch {
 	case len(a.Devices) > 0 || a.sets("stonith_host", ""):
-		if hung += 2*ha.Keepalive + 4*agent; a.Witness == "" {
+		if hung += 2*ha.Keepalive + powerOff(a.Devices, ext); a.Witness == "" {
 			hung += ext.StonithDelay
 		}
 		plugin := slices.ContainsFunc(a.Devices, func(d Device) bool { return !fence.Agent(d.Type) })

@@ -250,6 +250,26 @@ func (s *Service) MonitorOf(resource string) string {
 	return s.Monitor
 }
 
+// paces has the options of each Monitor that hb init --timings=fast changes, and their replacement.
+var paces = [][2]string{
+	{"interval=5s kill=10s codes=nagios ", "interval=2s kill=3s codes=nagios "},
+	{"interval=10s timeout=10s kill=10s codes=nagios ", "interval=2s timeout=10s kill=3s codes=nagios "},
+}
+
+// Paced returns a Monitor with the options for fast or other timings. It leaves other options as they are.
+func Paced(monitor string, fast bool) string {
+	for _, p := range paces {
+		from, to := p[1], p[0]
+		if fast {
+			from, to = to, from
+		}
+		if rest, has := strings.CutPrefix(monitor, from); has {
+			return to + rest
+		}
+	}
+	return monitor
+}
+
 // NewerCheck returns today's check of a resource if command is the one that an older release wrote, and otherwise "".
 func NewerCheck(resource, command string) string {
 	if s := Find(resource); s != nil && s.FormerCheck != "" && command == s.forInstance(s.FormerCheck, resource) {

@@ -10,8 +10,12 @@ import (
 // Advice returns the findings of hb check about the settings of two nodes with a mirror, a fence device or a witness.
 // Of the operator's values, it mentions only those that turn a protection off. node is where drbdd.cf was read.
 func (c Cluster) Advice(node string) (found config.Findings) {
+	if needs := c.builder().fastNeeds(); c.Timings == Fast && needs != "" {
+		found = config.Findings{{Level: config.Warn, Stage: config.StageCheck, Pos: config.Pos{File: config.FaultsTopic},
+			Text: "the fast timings need " + needs, Remedy: `run "hb tune" to get the normal timings`}}
+	}
 	if c.Nodes != 2 || len(c.Mirrors)+len(c.Devices) == 0 && c.Witness == "" {
-		return nil
+		return found
 	}
 	add := func(t Topic, command string) {
 		text := t.Cost()

@@ -29,12 +29,13 @@ type Cluster struct {
 	Mirrors []string // These are the DRBD resources that fail over with a group.
 	Clients bool     // The cluster has a virtual IP or several groups.
 	Legacy  bool     // It has auto_failback legacy.
-	Slow    bool     // It has the timings of hb init --timings=slow.
-	NoDrbdd bool     // The mirrors may run on the kernel's DRBD, so drbdd.cf gets no settings.
+	Timings Timings
+	NoDrbdd bool // The mirrors may run on the kernel's DRBD, so drbdd.cf gets no settings.
 	// Pausable says that all groups are known to be pausable, and that the watchdogs are fast enough. Files cannot show that.
 	Pausable bool
 
 	NewChecks []NewCheck
+	Checks    []NewCheck // These are current, and their options are those of hb init.
 
 	Present Values // This is what the files say.
 	Own     Values // These are the operator's values. An empty one means that the operator wants no such line.
@@ -156,7 +157,9 @@ func (c Cluster) Keep(name string) Cluster {
 func (c Cluster) Reset(names ...string) Cluster {
 	c.Own = c.Own.clone()
 	for _, name := range names {
-		c.Slow = c.Slow && !slices.Contains(timingNames, name)
+		if slices.Contains(timingNames, name) {
+			c.Timings = Normal
+		}
 		for _, k := range c.keysCalled(name) {
 			delete(c.Own, k)
 		}
@@ -202,7 +205,7 @@ func (c Cluster) keys() (keys []Key) {
 			keys = append(keys, Option(mirror, name))
 		}
 	}
-	for _, n := range c.NewChecks {
+	for _, n := range slices.Concat(c.NewChecks, c.Checks) {
 		keys = append(keys, n.key())
 	}
 	keys = append(keys, evictKey)

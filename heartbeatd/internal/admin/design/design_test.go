@@ -25,7 +25,7 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-// initialized returns the files of hb init. The options are fence, witness, bucket, mirror, pausable, slow, and lines for --set.
+// initialized returns the files of hb init. The options are fence, witness, bucket, mirror, pausable, slow, fast, two services, and lines for --set.
 func initialized(t *testing.T, options ...string) files.Set {
 	t.Helper()
 	a := &setup.Answers{Links: []string{"eth0", "eth1"}, Keys: []byte(keys), Secret: "secret"}
@@ -42,8 +42,10 @@ func initialized(t *testing.T, options ...string) files.Set {
 			must(t, a.SetWitness("s3://example-ha/db endpoint=https://s3.example.org secrets=/etc/ha.d/bucket.secrets"))
 		case "pausable":
 			a.Pausable = true
-		case "slow":
-			must(t, a.SetTimings("slow"))
+		case "slow", "fast":
+			must(t, a.SetTimings(o))
+		case "postgresql", "nginx":
+			must(t, a.AddService(o))
 		default:
 			must(t, a.Set(o))
 		}

@@ -43,7 +43,15 @@ func Diff(before, after Cluster) Difference {
 // Tune returns all that the cluster lacks.
 func (c Cluster) Tune() Difference {
 	all := c.Settings()
-	return c.difference(func(k Key) bool { return all.Get(k).Value != "" || k == Directive("failover_lease") && c.Witness != "" })
+	return c.difference(func(k Key) bool {
+		switch {
+		case all.Get(k).Value != "":
+			return true
+		case k.Name == "failover_lease":
+			return c.Witness != "" || c.Timings == Slow && !c.Own.has(k)
+		}
+		return k.Name == "ping-timeout" && !c.Own.has(k) // The slow timings have left it.
+	})
 }
 
 // difference derives the chosen settings from the values that the others have now.

@@ -44,7 +44,7 @@ func (c *Cluster) readHeartbeat(conf *config.Config) {
 			c.Present[Directive(s.Name)] = strings.Join(words, " ")
 		}
 	}
-	c.Links, c.Witness, c.Slow = len(links), c.Present[witnessKey], slowTimings.are(c.Present)
+	c.Links, c.Witness, c.Timings = len(links), c.Present[witnessKey], timingsOf(c.Present)
 	if slices.ContainsFunc(conf.HA.Respawn, func(r config.RespawnSpec) bool { return path.Base(r.Path) == "dopd" }) {
 		c.Present[Directive("respawn")] = dopd
 	}
@@ -124,6 +124,11 @@ func (c Cluster) written() (list []Values) {
 				}
 			}
 		}
+	}
+	if c.Timings == Fast { // The operator may have edited only ha.cf, or removed what these timings need.
+		normal, suited := c, c
+		normal.Timings, suited.Links, suited.Devices = Normal, 2, append(slices.Clone(c.Devices), "any")
+		return slices.Concat(list, normal.written(), []Values{suited.Settings().values()})
 	}
 	return append(list, c.olderRelease())
 }

@@ -42,14 +42,16 @@ func (d Difference) stageOf(c Change, next Values) Stage {
 		return Prepare
 	case c.Name == "keepalive" && d.present.time("keepalive") > time.Second: // A peer that answers rarely would look dead.
 		return Prepare
-	case slices.Contains(timingNames, c.Name), slices.Contains(timeoutNames, c.Name), c.Name == "initdead":
+	case slices.Contains(timingNames, c.Name), slices.Contains(timeoutNames, c.Name), c.Name == "initdead", c.Name == "ping-timeout":
 		return timings
+	case timingsOf(next) != timingsOf(d.present) && (c.Resource != "" || c.Key == noQuorumKey && c.Time() > 0 && c.Have != "" && Setting{Value: c.Have}.Time() > 0):
+		return timings // After an interruption, a value of the other timings would count as the operator's.
 	case c.Name == "failover_lease" && c.Value != "" && !c.off(): // The parser compares it with the timings and stonith_delay.
 		if c.Time() > duration(c.Have) {
 			return Prepare
 		}
 		return Rely
-	case slices.Contains(BootWaits, c.Name) && losesWitness:
+	case slices.Contains(BootWaits, c.Name) && losesWitness, c.Name == "failover_lease" && c.Value == "" && timings == Prepare:
 		return Prepare
 	case slices.Contains(BootWaits, c.Name) && c.Value == bootWait, c.Name == "failover_lease" && c.Value != "":
 		return Rely

@@ -70,10 +70,7 @@ const (
 // Settings returns the lines that the cluster should have. The operator's value of a setting does not change that
 // setting, but it changes those that depend on it.
 func (c Cluster) Settings() Settings {
-	b := &builder{Cluster: c, effective: c.Own.clone()}
-	policy, chosen := c.Own[noQuorumKey]
-	b.votes = c.Witness != "" && (!chosen || policy != "" && policy != "ignore")
-	b.arbitrated = b.votes || len(c.Devices) > 0
+	b := c.builder()
 	b.timings()
 	b.groups()
 	b.fenceDevices()
@@ -93,6 +90,12 @@ type builder struct {
 	list       Settings
 }
 
+func (c Cluster) builder() *builder {
+	policy, chosen := c.Own[noQuorumKey]
+	votes := c.Witness != "" && (!chosen || policy != "" && policy != "ignore")
+	return &builder{Cluster: c, votes: votes, arbitrated: votes || len(c.Devices) > 0, effective: c.Own.clone()}
+}
+
 // set returns the value that is in effect, which may be the operator's.
 func (b *builder) set(k Key, value, reason, cost string) string {
 	b.list = append(b.list, Setting{k, value, reason, cost})
@@ -103,68 +106,6 @@ func (b *builder) set(k Key, value, reason, cost string) string {
 }
 
 func seconds(d time.Duration) int { return int((d + time.Second - 1) / time.Second) }
-
-// timings are the values of timingNames.
-type timings [3]string
-
-var (
-	plainTimings    = timings{"1", "5", "10"}
-	slowTimings     = timings{"1", "10", "20"}
-	oneLinkTimings  = timings{"0.5", "3", "5"}
-	twoLinksTimings = timings{"0.5", "1.5", "3"}
-)
-
-func (t timings) are(v Values) bool {
-	for i, name := range timingNames {
-		if k := Directive(name); !k.same(t[i], v[k]) {
-			return false
-		}
-	}
-	return true
-}
-
-// timings are short where a wrong verdict is both unlikely and harmless. If the operator has set one of them, the others
-// get the values that fit most settings.
-func (b *builder) timings() {
-	general := plainTimings
-	if b.Slow {
-		general = slowTimings
-	}
-	best := general
-	switch {
-	case b.Slow || !b.arbitrated:
-	case b.Links > 1:
-		best = twoLinksTimings
-	default:
-		best = oneLinkTimings
-	}
-	cost := "the timings do not fit each other"
-	if have, want := b.Present.time("deadtime"), duration(best[2]); have > want {
-		cost = fmt.Sprintf("a failed node is noticed after %g s instead of %g s", have.Seconds(), want.Seconds())
-	} else if have < want {
-		cost = fmt.Sprintf("a node that pauses for %g s is taken for dead", have.Seconds())
-	}
-	reasons := timings{"seconds between heartbeats", "log a warning if a heartbeat is this late", "declare the peer dead after this many seconds without a heartbeat"}
-	keys := Directive("deadtime").family()
-	for i, k := range keys {
-		value := best[i]
-		if slices.ContainsFunc(keys, b.Own.has) && !b.Own.has(k) {
-			value = general[i]
-		}
-		b.set(k, value, reasons[i], cost)
-	}
-
-	initdead, cost := "60", "a peer that boots slowly is taken for dead"
-	if b.votes && best != general && best.are(b.effective) {
-		initdead = "25"
-	} else if deadtime := b.effective.time("deadtime"); deadtime > time.Minute {
-		initdead = strconv.Itoa(2 * seconds(deadtime))
-	}
-	if have := b.Present.time("initdead"); have > duration(initdead) {
-		cost = fmt.Sprintf("a node that boots alone waits %g s instead of %s s", have.Seconds(), initdead)
-	}
-	b.set(Directive("initdead"), initdead, "how long to wait for the peer at startup", cost)
-}
 
 func (b *builder) groups() {
 	b.set(Directive("monitor"), "all", "restart a failed resource; fail over if that does not help, or if the client link is lost",
@@ -234,8 +175,11 @@ func (b *builder) mirrors() {
 		b.bootWaits(mirror, tracks && suspends)
 		b.timeouts(mirror)
 	}
-	if b.Witness == "" && tracks && anySuspends && !b.Slow && !slices.ContainsFunc(b.Devices, arbiter.MayFenceGuest) {
+	if b.Witness == "" && tracks && anySuspends && b.Timings != Slow && !slices.ContainsFunc(b.Devices, arbiter.MayFenceGuest) {
 		ha := &config.HA{Deadtime: b.effective.time("deadtime"), Keepalive: b.effective.time("keepalive")}
+		if b.isFast() { // A standby may wait for three times stonith_delay, which does not shrink.
+			ha.Keepalive, ha.Deadtime = duration(twoLinksTimings[0]), duration(twoLinksTimings[2])
+		}
 		lease := config.AdvisedLease(ha, &config.Ext{StonithDelay: b.effective.time("stonith_delay")})
 		cost := "if the standby loses power together with its fence device, writes on the active node stay suspended"
 		if b.Present.time("failover_lease") > 0 {
@@ -305,15 +249,18 @@ func (b *builder) bootWaits(mirror string, knows bool) {
 
 // timeouts keeps DRBD's timeout within the range in which a commit may wait for a retransmission.
 func (b *builder) timeouts(mirror string) {
-	limit := min(max(seconds(b.effective.time("deadtime")/2), 3), 30)
+	tenths := 10 * min(max(seconds(b.effective.time("deadtime")/2), 3), 30)
+	if b.isFast() {
+		tenths = 15 // TCP repeats a lost segment three times in 1.4 s.
+	}
 	k, cost := Option(mirror, "timeout"), "a short loss of packets disconnects the mirror"
-	if have, _ := strconv.Atoi(k.inEffect(b.Present[k])); have >= 10*limit {
+	if have, _ := strconv.Atoi(k.inEffect(b.Present[k])); have >= tenths {
 		cost = "if the standby or the replication link fails, writes wait longer than necessary"
 	}
-	b.set(k, strconv.Itoa(10*limit), "in tenths of a second; see also evict-after in drbdd.cf(5)", cost)
-	b.set(Option(mirror, "ping-int"), strconv.Itoa(limit+1), "a silent peer is dropped after this many seconds", cost)
-	b.set(Option(mirror, "connect-int"), strconv.Itoa(limit+1), "seconds between attempts to connect", cost)
-	if b.Slow {
+	b.set(k, strconv.Itoa(tenths), "in tenths of a second; see also evict-after in drbdd.cf(5)", cost)
+	b.set(Option(mirror, "ping-int"), strconv.Itoa(tenths/10+1), "a silent peer is dropped after this many seconds", cost)
+	b.set(Option(mirror, "connect-int"), strconv.Itoa(tenths/10+1), "seconds between attempts to connect", cost)
+	if b.Timings == Slow {
 		b.set(Option(mirror, "ping-timeout"), "30", "in tenths of a second", "a short pause of the peer disconnects the mirror")
 	}
 }

@@ -16,6 +16,17 @@ import (
 // pauseSeconds is the stop time of a node that only pauses its groups. The first 3 s are for the witness's answer.
 const pauseSeconds = 5
 
+// bucketSeconds takes its place with a bucket. The vote needs three requests after one that is on its way, and each may
+// take 1.5 s. A node that cannot pause at that moment must have the vote before its watchdog resets it.
+const bucketSeconds = 8
+
+func (c Cluster) shortStopTime() int {
+	if config.IsBucket(c.Witness) {
+		return bucketSeconds
+	}
+	return pauseSeconds
+}
+
 // StopSeconds returns the stop time of a node that runs stop scripts. It leaves them 15 s, and one more pause that
 // deadtime tolerates.
 func StopSeconds(deadtime time.Duration) int { return 15 + min(seconds(deadtime), 60) }
@@ -41,7 +52,7 @@ func Pausable(conf *config.Config, groups []int, watchdogs ...storage.Watchdog) 
 
 // AssumePausable is for the files of another host. It takes a short stop time in them as evidence.
 func (c Cluster) AssumePausable() Cluster {
-	c.Pausable = seconds(Setting{Value: c.Present[noQuorumKey]}.Time()) == pauseSeconds
+	c.Pausable = seconds(Setting{Value: c.Present[noQuorumKey]}.Time()) == c.shortStopTime()
 	return c
 }
 
@@ -60,18 +71,18 @@ func (b *builder) noQuorum(stop int) Setting {
 	return s
 }
 
-// shortenStopTime comes after the settings on which a timely pause depends. A bucket needs more time for its answer.
+// shortenStopTime comes after the settings on which a timely pause depends.
 func (b *builder) shortenStopTime() {
 	has := func(k Key) bool { return k.same(b.effective[k], b.list.Get(k).Value) }
 	suspendsLate := func(mirror string) bool {
 		return b.effective[Option(mirror, "fencing")] != suspend || !has(Option(mirror, "timeout")) || !has(Option(mirror, "ping-int")) || !has(Option(mirror, "ping-timeout"))
 	}
 	switch {
-	case !b.Pausable, !b.votes, strings.Contains(b.Witness, "://"), b.effective[Directive("no_quorum_pause")] != "yes":
-	case !twoLinksTimings.are(b.effective) && !oneLinkTimings.are(b.effective):
+	case !b.Pausable, !b.votes, b.effective[Directive("no_quorum_pause")] != "yes":
+	case !twoLinksTimings.are(b.effective) && !oneLinkTimings.are(b.effective) && !b.isFast():
 	case len(b.Mirrors) == 0, slices.ContainsFunc(b.Mirrors, suspendsLate):
 	default:
-		b.list[slices.IndexFunc(b.list, func(s Setting) bool { return s.Key == noQuorumKey })] = b.noQuorum(pauseSeconds)
+		b.list[slices.IndexFunc(b.list, func(s Setting) bool { return s.Key == noQuorumKey })] = b.noQuorum(b.shortStopTime())
 	}
 }
 

@@ -47,7 +47,7 @@ var answerOptions = []struct {
 	{getopt.Row{Name: "gateway", Value: "ADDRESS", Help: "the router that the active node must reach, or none"}, (*setup.Answers).SetGateway},
 	{getopt.Row{Name: "fence", Value: "DEVICE", Help: "a fence device, as NODE=AGENT:NAME=VALUE,..."}, (*setup.Answers).AddDevice},
 	{getopt.Row{Name: "witness", Value: "HOST", Help: "a tie-breaker: a third host, or a bucket as in\n's3://BUCKET/PREFIX endpoint=URL secrets=FILE'"}, (*setup.Answers).SetWitness},
-	{getopt.Row{Name: "timings", Value: "normal|slow", Help: "slow tolerates pauses of a virtual machine"}, (*setup.Answers).SetTimings},
+	{timingsOption, (*setup.Answers).SetTimings},
 	{getopt.Row{Name: "alert", Value: "TARGET", Help: "a mail address or program that receives alerts"}, (*setup.Answers).AddAlert},
 	{getopt.Row{Name: "group", Value: "LINE", Help: "an additional line for haresources"}, (*setup.Answers).AddGroup},
 	{getopt.Row{Name: "set", Value: "LINE", Help: "a line for ha.cf or haext.cf"}, (*setup.Answers).Set},
@@ -314,5 +314,11 @@ func (i *initializing) answers(ctx context.Context) (*setup.Answers, error) {
 	if err := i.askPasswords(ctx, a); err != nil {
 		return nil, err
 	}
-	return a, i.detect(ctx, a)
+	if err := i.detect(ctx, a); err != nil {
+		return a, err
+	}
+	if err := a.CheckTimings(); err != nil {
+		return nil, usageError("--timings: %v", err)
+	}
+	return a, nil
 }

@@ -187,6 +187,11 @@ func (i *initializing) dropUnknownSettings(ctx context.Context, job *storage.Job
 		if err != nil {
 			return err
 		}
+		if !software.AtLeast(design.TimingsRelease) {
+			if list[ext].Text, err = withLongerTimes(list, ext, node); err != nil {
+				return err
+			}
+		}
 		for _, s := range design.Recent {
 			if software.Program == host.Heartbeatd && !software.AtLeast(s.Release) {
 				i.Printf("Note: the setting %s stays off until you upgrade %s.", s.Name, node)
@@ -195,6 +200,25 @@ func (i *initializing) dropUnknownSettings(ctx context.Context, job *storage.Job
 		}
 	}
 	return nil
+}
+
+// withLongerTimes returns haext.cf for a peer before design.TimingsRelease.
+func withLongerTimes(list initFiles, ext int, peer string) (string, error) {
+	text := list[ext].Text
+	conf, found := list.load(peer)
+	if found.Refused() { // The preflight reports that.
+		return text, nil
+	}
+	cluster := design.Of(conf, nil, "")
+	if cluster.Timings == design.Fast {
+		return text, tooOldForFast(peer)
+	}
+	if config.IsBucket(cluster.Witness) {
+		for _, c := range cluster.Tune().LongerStopTime() {
+			text = strings.Replace(text, c.Statement(c.Have), c.Statement(c.Value), 1)
+		}
+	}
+	return text, nil
 }
 
 func (i *initializing) showSteps(s *storage.State, steps []storage.Step) {

@@ -13,13 +13,17 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
-// pausable returns design.Cluster.Pausable for a running cluster. An older release needs too long for a pause.
-func (c *call) pausable(ctx context.Context, conf *config.Config) (bool, error) {
+// pausable returns design.Cluster.Pausable for a running cluster that has or gets this witness. An older release needs too
+// long for a pause, or requests the vote from a bucket in the wrong order.
+func (c *call) pausable(ctx context.Context, conf *config.Config, witness string) (bool, error) {
 	release := "0.4.0"
 	for _, g := range conf.Resources.Groups { // A target may have triggers.
 		if slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return services.IsTrigger(r.Raw) || path.Ext(r.Script) == ".target" }) {
 			release = "0.5.0"
 		}
+	}
+	if config.IsBucket(witness) {
+		release = design.TimingsRelease
 	}
 	if old, err := c.olderNode(ctx, release); old != "" || err != nil {
 		return false, err
@@ -48,18 +52,21 @@ func (c *call) examine(ctx context.Context, set files.Set) (design.Cluster, erro
 	}
 	conf, err := set.Config(c.Env())
 	if err == nil {
-		cluster.Pausable, err = c.pausable(ctx, conf)
+		cluster.Pausable, err = c.pausable(ctx, conf, cluster.Witness)
 	}
 	return cluster, err
 }
 
-// warnOfStopTime follows an edit by hand, which may have added a group that cannot be paused.
+// warnOfStopTime follows an edit by hand, which may have added a group that cannot be paused, or removed what the fast timings need.
 func (c *call) warnOfStopTime(ctx context.Context) {
 	set, _, err := c.configuration(ctx)
 	if err != nil {
 		return
 	}
 	if cluster, err := c.examine(ctx, set); err == nil {
+		if err := cluster.CheckTimings(); err != nil {
+			c.Printf(`Warning: %v. Run "hb tune" to get the normal timings.`, err)
+		}
 		for _, t := range design.Topics(cluster.Tune().LongerStopTime()) {
 			c.Printf(`Warning: with %s, %s. Run "hb tune" to get %s.`, t.Present(), t.Cost(), t.Wanted())
 		}

@@ -34,14 +34,21 @@ A value that no release of "hb init" would have written is yours. It is kept and
 keepalive, warntime and deadtime count as one setting, and so do DRBD's timeout, ping-int and connect-int.
 "failover per-group" is not added if several groups prefer one node, because they may depend on each other.
 
+--timings chooses other timings, also in place of your own. "fast" is for physical servers, and needs two heartbeat links, and fence devices or a witness.
+Before you choose it, look at the longest silence of the peer in "hb status -v" on both nodes: it should be below 0.3 s plus the present keepalive.
+
     hb tune -n
+    hb tune --timings=fast
     hb tune --reset=deadtime --keep=monitor`,
 	Options: getopt.Table{
 		{Name: "keep", Value: "SETTING", Help: "leave this setting as it is"},
 		{Name: "reset", Value: "SETTING", Help: "replace your own value of this setting"},
+		timingsOption,
 	},
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.tune(ctx)) },
 }
+
+var timingsOption = getopt.Row{Name: "timings", Value: "fast|normal|slow", Help: "fast is for physical servers, and slow\ntolerates pauses of a virtual machine"}
 
 // linksSetting is the name under which --keep knows the links on the management network.
 const linksSetting = "bcast"
@@ -52,6 +59,9 @@ func (c *call) tune(ctx context.Context) error {
 		if !slices.Contains(known, name) {
 			return usageError("%q is not one of the settings, which are %s", name, change.List(known))
 		}
+	}
+	if _, err := design.ParseTimings(c.value("timings")); err != nil && c.has("timings") {
+		return usageError("--timings: %v", err)
 	}
 	current, conf, mirrors, err := c.describe(ctx)
 	if err != nil {
@@ -70,6 +80,9 @@ func (c *call) tune(ctx context.Context) error {
 		}
 	}
 	cluster := c.withChoices(design.Of(conf, mirrors, linked[design.DrbddCF]))
+	if err := c.checkTimings(ctx, cluster); err != nil {
+		return err
+	}
 	if cluster, err = c.withoutUnknownToDrbdd(ctx, cluster); err != nil {
 		return err
 	}
@@ -85,7 +98,7 @@ func (c *call) tune(ctx context.Context) error {
 		}
 	}
 	if cluster.Witness != "" {
-		if cluster.Pausable, err = c.pausable(ctx, conf); err != nil {
+		if cluster.Pausable, err = c.pausable(ctx, conf, cluster.Witness); err != nil {
 			return err
 		}
 	}
@@ -132,10 +145,32 @@ func (c *call) tune(ctx context.Context) error {
 
 func (c *call) withChoices(cluster design.Cluster) design.Cluster {
 	cluster = cluster.Reset(c.options["reset"]...)
+	if timings, err := design.ParseTimings(c.value("timings")); err == nil {
+		cluster = cluster.WithTimings(timings)
+	}
 	for _, name := range c.options["keep"] {
 		cluster = cluster.Keep(name)
 	}
 	return cluster
+}
+
+// checkTimings refuses a request for the fast timings that the cluster cannot meet.
+func (c *call) checkTimings(ctx context.Context, cluster design.Cluster) error {
+	if !c.has("timings") || cluster.Timings != design.Fast {
+		return nil
+	}
+	if err := cluster.CheckTimings(); err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
+	old, err := c.olderNode(ctx, design.TimingsRelease)
+	if old != "" {
+		return tooOldForFast(old)
+	}
+	return err
+}
+
+func tooOldForFast(node string) error {
+	return fmt.Errorf("nothing was changed: the fast timings need heartbeatd %s on all nodes; upgrade %s, and restart its daemons", design.TimingsRelease, node)
 }
 
 // withoutUnknownToDrbdd leaves drbdd.cf alone if a node has the kernel's DRBD or an older drbdd.

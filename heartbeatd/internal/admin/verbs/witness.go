@@ -95,7 +95,7 @@ func (c *call) witnessDifference(ctx context.Context, set files.Set, conf *confi
 	}
 	after, err := design.Read(set, c.Env())
 	if err == nil {
-		after.Pausable, err = c.pausable(ctx, conf)
+		after.Pausable, err = c.pausable(ctx, conf, value)
 	}
 	before.Witness, after.Witness = "", value
 	return set, design.Diff(before, after), err
