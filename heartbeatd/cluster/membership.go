@@ -56,6 +56,7 @@ func (n *Node) receiveStatus(p *roster.Peer, m *message.Message) {
 	n.failover.ReceiveStatus(p, m)
 	n.storage.ReceiveCounter(p, m)
 	n.storage.ReceiveCopies(p, m)
+	n.roster.NoteSilence(p)
 	if v, err := strconv.ParseUint(m.Get("dt"), 16, 40); err == nil && v > 0 {
 		p.Deadtime = time.Duration(v) * time.Millisecond
 		if p.Deadtime > maxAnnounced {

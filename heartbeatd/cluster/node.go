@@ -86,6 +86,7 @@ type Node struct {
 	promised time.Time // what Next said after the last Step
 	timersAt time.Time // This is the next deadline other than a routine check.
 	routine  bool
+	muted    bool // See muteIfIsolated.
 
 	load     string
 	join     joining

@@ -101,14 +101,25 @@ func (n *Node) publish() {
 }
 
 // muteIfIsolated drops the messages of this Step, as a broken cable would. Pings and requests to the witness continue.
+// A last status with a short deadtime lets the peer fence a Primary without waiting for a second deadtime.
 func (n *Node) muteIfIsolated() {
+	wasMuted := n.muted
+	switch n.muted = n.isIsolated(); {
+	case !n.muted:
+	case !wasMuted && n.cfg.Fencing && n.storage.Mirrors.Primary() && !n.life.Exiting:
+		n.sendStatusDT(min(n.roster.OwnDeadtime(), 2*n.cfg.Keepalive))
+		n.drainLoop()
+	default:
+		n.acts = slices.DeleteFunc(n.acts, func(a Action) bool { _, sends := a.(Send); return sends })
+	}
+}
+
+func (n *Node) isIsolated() bool {
 	if n.storage.Copies == nil || !n.roster.Other().Fencing.CutOff || n.life.InMaintenance() {
-		return
+		return false
 	}
 	e := arbiter.Isolation{PeerSilent: !n.roster.Recent(n.roster.Other().HeardAt), ClientsLost: !n.clientnet.LostAt(n.clientnet.RecentPing()).IsZero(), Primary: n.storage.Mirrors.Primary()}
 	lease, _ := n.storage.Copies.Leases()
 	e.Leased = n.clock.Now.Sub(n.roster.Other().HeardAt) < lease && !n.storage.PeerConnected()
-	if e.Mutes() {
-		n.acts = slices.DeleteFunc(n.acts, func(a Action) bool { _, sends := a.(Send); return sends })
-	}
+	return e.Mutes()
 }

@@ -93,7 +93,7 @@ func (n *Node) nodeView(p *roster.Peer) NodeView {
 	if p == n.roster.Self {
 		nv.LastMS = 0
 	} else if !p.Ping {
-		nv.Without = n.votes.RightWithout(p)
+		nv.Without, nv.LongestSilenceMS = n.votes.RightWithout(p), p.LongestSilence.Milliseconds()
 	}
 	for i := range p.Links {
 		nv.Links = append(nv.Links, viewOfLink(&p.Links[i]))

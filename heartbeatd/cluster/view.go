@@ -95,6 +95,9 @@ type NodeView struct {
 	// Override is set while this node is lost, and a group or a mirror waits for it.
 	Override *Override `json:"override,omitempty"`
 
+	// LongestSilenceMS is the longest time between two of its heartbeats since the local daemon was started or reloaded.
+	LongestSilenceMS int64 `json:"longest_silence_ms,omitempty"`
+
 	Without quorum.Right `json:"-"` // what our node may do if this one is lost; for dopd
 
 	Generation uint64 `json:"generation,omitempty"` // It changes when the peer's daemon starts. The daemon sets it.

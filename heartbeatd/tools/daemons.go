@@ -109,12 +109,9 @@ func withRestarts(line []byte, list []pendingRestart) []byte {
 
 // daemonFindings is hb_check's advice about the daemons of a node.
 func daemonFindings(node, socket string, daemons []running.Daemon) (found config.Findings) {
-	var v cluster.View
-	pending := pendingRestarts(daemons)
-	if len(pending) > 0 {
-		v, _ = ctl.View(context.Background(), socket)
-	}
-	for _, r := range withRemedies(pending, v) {
+	v, _ := ctl.View(context.Background(), socket)
+	found = silenceFindings(v)
+	for _, r := range withRemedies(pendingRestarts(daemons), v) {
 		found = append(found, pairFinding(config.Info, daemonsTopic, r.text(node), r.Remedy)...)
 	}
 	for _, d := range daemons {

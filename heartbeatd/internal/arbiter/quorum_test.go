@@ -92,6 +92,7 @@ func TestVoteDecide(t *testing.T) {
 		{"without data", func(v *e) { v.Futile = true }, WatchWitness},
 		{"without clients", func(v *e) { v.CutOff, v.Now = true, inSeconds(3) }, AwaitTurn},
 		{"without clients, before it must stop", func(v *e) { v.CutOff, v.StopAt = true, inSeconds(1) }, RequestVote},
+		{"without clients, before it pauses", func(v *e) { v.CutOff, v.StopAt, v.Pauses = true, inSeconds(1), true }, AwaitTurn},
 		{"it receives nothing", func(v *e) { v.Deaf = true }, SeekWitness},
 		{"both are active", func(v *e) { v.Rivalry = RivalUntilStop }, RequestVote},
 		{"both are active during an outage", func(v *e) { v.Rivalry, v.Silent = RivalUntilStop, true }, SeekWitness},

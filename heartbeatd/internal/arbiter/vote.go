@@ -25,6 +25,7 @@ type Candidate struct {
 	Rivalry     Rivalry
 
 	StopAt time.Time // An active node must begin to stop at this time. It is zero if it need not.
+	Pauses bool      // It would only pause then, or has done so, and can still win the vote afterwards.
 	// LastCall is when an active node stops waiting for a peer that is late but not dead. After a reload the peer has
 	// more than deadtime, but the stop time does not grow.
 	LastCall time.Time
@@ -120,7 +121,7 @@ func (v Vote) turn() time.Time {
 	switch last := v.StopAt.Add(-time.Second); {
 	case v.Active && !v.CutOff:
 		return v.DeadAt
-	case v.Active && !v.StopAt.IsZero() && last.Before(after(4)):
+	case v.Active && !v.Pauses && !v.StopAt.IsZero() && last.Before(after(4)):
 		return last
 	case v.Active:
 		return after(4)

@@ -16,6 +16,8 @@ type Node struct {
 	Links []Part `json:"links,omitempty"` // These heartbeat links connect it to the reporting node.
 	// Witness is the severity of its connection to the witness. It is empty if that is unknown.
 	Witness string `json:"-"`
+	// LongestSilenceMS is that of cluster.NodeView.
+	LongestSilenceMS int64 `json:"longest_silence_ms,omitempty"`
 }
 
 // Mirror is a DRBD volume.
@@ -46,7 +48,7 @@ func (f *facts) nodes() []Node {
 			continue
 		}
 		state, severity := f.nodeState(n)
-		list = append(list, Node{Part{n.Name, state, severity}, f.links(n), f.witnessLink(n)})
+		list = append(list, Node{Part{n.Name, state, severity}, f.links(n), f.witnessLink(n), n.LongestSilenceMS})
 	}
 	return list
 }

@@ -91,7 +91,7 @@ func (ev *Voter) Peer() witnessclient.Peer {
 func (ev *Voter) Candidate() arbiter.Candidate {
 	c := arbiter.Candidate{
 		Active: ev.groups.RunsSomething(), CutOff: ev.roster.Other().Fencing.CutOff || ev.storage.LacksData(), Futile: ev.storage.CannotServe() != "", Maintenance: ev.life.InMaintenance(),
-		LastCall: ev.LastCall(), Blocked: ev.storage.ClaimUnanswered(),
+		LastCall: ev.LastCall(), Blocked: ev.storage.ClaimUnanswered(), Pauses: ev.selfstop.Pause.Stage != arbiter.NotPaused || ev.selfstop.CanPause(),
 	}
 	if p := ev.roster.Other(); p.WasHeard() && !ev.votes.Of(p).Confirmed.After(ev.clock.Started.Add(model.StartupTime)) {
 		c.PeerLag = max(ev.cfg.Deadtime+model.StartupMargin-max(p.Deadtime, ev.cfg.Deadtime), 0)
@@ -102,7 +102,7 @@ func (ev *Voter) Candidate() arbiter.Candidate {
 				c.Rivalry = arbiter.RivalUntilStop
 			}
 		}
-		if c.Rivalry != arbiter.NoRival && (ev.selfstop.Pause.Stage != arbiter.NotPaused || ev.selfstop.CanPause()) {
+		if c.Rivalry != arbiter.NoRival && c.Pauses {
 			c.Rivalry = arbiter.RivalWhilePaused
 		}
 	}

@@ -85,9 +85,9 @@ func (f *Controller) reportRace(m *message.Message) {
 }
 
 // concedes reports whether this active node is losing both p and its clients. If it can still send, p will notice the
-// fault a whole deadtime late, and makes up for that by fencing without a delay.
+// fault late, and makes up for that by fencing without a delay. The last status before this node mutes itself concedes too.
 func (f *Controller) concedes(p *roster.Peer) bool {
-	late := p.Alive() && f.clock.Due(arbiter.ProbeTime(p.HeardAt, f.cfg.Keepalive, f.cfg.Deadtime))
+	late := (p.Alive() || p.Fencing.ConcededAt.After(p.HeardAt)) && f.clock.Due(arbiter.ProbeTime(p.HeardAt, f.cfg.Keepalive, f.cfg.Deadtime))
 	return late && f.storage.Copies != nil && f.cfg.FenceDelay > 0 && f.groups.RunsSomething() && f.clientnet.LostWith(p)
 }
 

@@ -29,6 +29,14 @@ func (r *Roster) LogLate(p *Peer) {
 	}
 }
 
+// NoteSilence records the time between two statuses of one incarnation. It leaves out those for which p had announced a longer
+// deadtime, as it does for a start or a reload.
+func (r *Roster) NoteSilence(p *Peer) {
+	if r.DeadtimeApplies(p) && !p.ShutDown() && p.Deadtime <= r.cfg.Deadtime {
+		p.LongestSilence = max(p.LongestSilence, r.clock.Now.Sub(p.LastStatus))
+	}
+}
+
 // InitdeadEnd returns when initdead expires. It counts from the start, or from when the network came up.
 func (r *Roster) InitdeadEnd() time.Time {
 	return r.ListeningSince(r.clock.Started).Add(r.cfg.Initdead)

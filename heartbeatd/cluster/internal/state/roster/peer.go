@@ -54,6 +54,8 @@ type Peer struct {
 	Graces        int           // suspensions of this node since its last status
 	Links         []Link
 
+	LongestSilence time.Duration // See Roster.NoteSilence.
+
 	NextClaimAt time.Time // This node does not repeat a claim of ownership to it before this time.
 
 	Report           Report

@@ -109,6 +109,12 @@ func (l *layout) status(s overview.Status) []screen.Line {
 	l.parts(s)
 	l.proofs(s)
 	if l.Full {
+		l.label = "Silence"
+		for _, n := range s.Nodes {
+			if n.LongestSilenceMS > 0 {
+				l.wrap(fmt.Sprintf("%s: at most %.2f s between two heartbeats", n.Name, float64(n.LongestSilenceMS)/1000), screen.Plain)
+			}
+		}
 		l.label = "Drill"
 		for _, d := range s.FenceDrills {
 			l.wrap(d.Text(s.Time), screen.Plain)
