@@ -2,6 +2,7 @@ package world
 
 import (
 	"strconv"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/drbdd/replica/simworld"
@@ -27,6 +28,7 @@ type arbitration struct {
 	confirmed time.Time
 
 	asker      quorum.Asker
+	slowStore  slowStore
 	watchdog   int    // It counts the times that the watchdog was fed or disarmed.
 	disarmedBy uint64 // This generation of the daemon has closed the watchdog.
 	paused     []int
@@ -36,7 +38,7 @@ func (h *heart) recall(c *cluster.Config, saved *cluster.Saved) {
 	c.Quorum.Mind, c.Quorum.Unwritten, c.Copies, c.Promises = h.mind, h.unwritten, h.copies, h.promises
 	c.StateCounter, c.Left = h.counter, h.left
 	saved.Confirmed = h.confirmed
-	h.asker, h.watches = quorum.Asker{Node: h.m.name, Run: h.gen}, watches{}
+	h.asker, h.watches, h.slowStore = quorum.Asker{Node: h.m.name, Run: h.gen}, watches{}, slowStore{}
 	for g, group := range c.Groups {
 		h.reader.Use(group.Key, name(g))
 	}
@@ -66,7 +68,11 @@ func (h *heart) arbitrationAction(a cluster.Action) {
 	switch a := a.(type) {
 	case cluster.AskWitness:
 		h.asker.Word, h.asker.StateCounter = a.Word, a.StateCounter
-		h.askWitness(h.asker.Ask(a.ID, a.Do))
+		if strings.HasSuffix(h.m.w.c.Setup, "-slow") {
+			h.askSlowStore(a)
+		} else {
+			h.askWitness(h.asker.Ask(a.ID, a.Do))
+		}
 	case cluster.KeepMind:
 		h.store(func() { h.mind = a.Mind }, func(ok bool) cluster.Event { return cluster.MindKept{ID: a.ID, OK: ok} })
 	case cluster.StoreCopies:
@@ -144,12 +150,12 @@ func (h *heart) setPaused(paused bool, done cluster.Event) {
 // feedWatchdog follows heartbeatd/daemon/watchdog: the device counts whole seconds.
 func (h *heart) feedWatchdog(within time.Duration) {
 	w, boot := h.m.w, h.m.boot
-	timeout := time.Duration(watchdog.Timeout(w.c.Deadtime)) * second
+	if w.init == nil || w.init.watchdog == 0 || h.disarmedBy == h.gen || within > 0 && within < watchdog.Shortest {
+		return
+	}
+	timeout := w.init.watchdog
 	if within > 0 {
 		timeout = min(timeout, within.Truncate(second))
-	}
-	if w.init == nil || !w.init.watchdog || h.disarmedBy == h.gen || within > 0 && within < watchdog.Shortest {
-		return
 	}
 	h.watchdog++
 	fed := h.watchdog
@@ -160,12 +166,14 @@ func (h *heart) feedWatchdog(within time.Duration) {
 	})
 }
 
+func (h *heart) reachesWitness() bool {
+	w := h.m.w
+	return w.cables.management[h.m.i] == 0 && w.cables.witness == 0 && (w.calm || !w.Chance(w.c.Loss))
+}
+
 func (h *heart) askWitness(r quorum.Request) {
 	w := h.m.w
-	reachable := func() bool {
-		return w.cables.management[h.m.i] == 0 && w.cables.witness == 0 && (w.calm || !w.Chance(w.c.Loss))
-	}
-	if !reachable() {
+	if !h.reachesWitness() {
 		return
 	}
 	if wait := w.witnessResumes - w.Now(); wait > 0 {
@@ -177,7 +185,7 @@ func (h *heart) askWitness(r quorum.Request) {
 		took *= 10 // A bucket needs up to three HTTP requests.
 	}
 	h.after(took, func() {
-		if !reachable() {
+		if !h.reachesWitness() {
 			return
 		}
 		if id, again := h.asker.Hear(answer); again != nil {

@@ -30,6 +30,8 @@ type Config struct {
 	BMCTime  time.Duration // A BMC answers within this time.
 	Witness  bool
 	StopTime [2]time.Duration // If it is not 0, it replaces a node's stop time of no_quorum.
+	// Beats replaces the keepalive and the deadtime of a node, as while its peer has yet to reload.
+	Beats    [2]struct{ Keepalive, Deadtime time.Duration }
 	Progress Progress
 	Timed    bool // Outages are measured, so every write is durable and nothing is slow without a fault.
 

@@ -110,6 +110,9 @@ func (h *heart) begin(saved cluster.Saved) {
 	c := w.base
 	c.Node, c.Generation, c.Known = h.m.name, h.gen, maps.Clone(h.known)
 	c.Quorum.Time = cmp.Or(w.c.StopTime[h.m.i], c.Quorum.Time)
+	if own := w.c.Beats[h.m.i]; own.Keepalive > 0 {
+		c.Keepalive, c.Deadtime, c.Warntime, c.Deadping = own.Keepalive, own.Deadtime, own.Deadtime/2, own.Deadtime
+	}
 	c.UUID[0] = byte(h.m.i + 1)
 	if h.inMaintenance() {
 		saved = h.heldInMaintenance()

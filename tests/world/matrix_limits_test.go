@@ -57,7 +57,7 @@ func (c cell) situation() (before, after situation) {
 	after = before
 	after[c.role] |= c.fault.own
 	after[1-c.role] |= c.fault.peer
-	if after[c.role].has(hung|unfed) && settingsOfInit()[c.setup].watchdog {
+	if after[c.role].has(hung|unfed) && settingsOfInit()[c.setup].watchdog > 0 {
 		after[c.role] |= rebooted
 	} else if after[c.role].has(hung) {
 		after[c.role] |= frozen
@@ -160,7 +160,7 @@ func (c cell) limit(w *World) time.Duration {
 		if w.except("hangLooksLikeIsolation", s.either(frozen)) {
 			return bootLimit + 4*w.base.FenceDelay
 		}
-		return bootLimit
+		return bootLimit + c.voteTime()
 	}
 	if !c.has(witness) && (w.except("resetCannotBeReported", s[active].has(noSystemDisk) && !s.canFence(standby)) ||
 		w.except("ownerIsUnknown", s.either(switching) && s[standby].has(dead))) {
@@ -179,7 +179,7 @@ func (c cell) limit(w *World) time.Duration {
 		limit = 26 * second // The standby's lease has to end.
 	case undisturbed:
 		limit = 10 * second
-	case c.setup == "B":
+	case c.has("B"):
 		limit = 35 * second // The peer's long stop time may have to end.
 	default:
 		limit = 25 * second
@@ -190,7 +190,16 @@ func (c cell) limit(w *World) time.Duration {
 			limit += slowPowerOff - w.base.FenceDelay // The standby must first leave that time to the active node.
 		}
 	}
-	return limit
+	return limit + c.voteTime()
+}
+
+// voteTime is what the slowest store adds to a vote. A standby takes the first four requests for an outage, waits for
+// deadtime, and asks again.
+func (c cell) voteTime() time.Duration {
+	if c.setup == "B-slow" {
+		return 12 * second
+	}
+	return 0
 }
 
 // healthy reports whether X3 forbids a reset of a node. Of two separated nodes, the one that need not serve may be fenced.

@@ -19,7 +19,7 @@ func TestOutageLengths(t *testing.T) {
 		step = second / 4
 	}
 	seed, _ := seeds.Number("WORLD_SEED", 1)
-	for _, setup := range []string{"W", "FW"} {
+	for _, setup := range []string{"W", "FW", "B", "B-slow", "W-fast", "FW-fast"} {
 		for _, times := range [][2]time.Duration{{}, {long, 0}, {0, long}} {
 			for _, fault := range []string{"cut switch", "isolate"} {
 				for length := step; length < 27*second; length += step {
@@ -68,5 +68,47 @@ func playOutage(t *testing.T, config Config, fault string, length time.Duration)
 	}
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// isResetWithoutAPause reports whether the active node is reset if it needs the vote of the slowest store while it cannot pause.
+func isResetWithoutAPause(t *testing.T, seed uint64, stopTime time.Duration) (reset bool) {
+	t.Helper()
+	config := Arbitrated("B-slow", seed)
+	config.Direct, config.Timed, config.StopTime = true, true, [2]time.Duration{stopTime, stopTime}
+	w := newWorld(config, nil)
+	w.base.PauseWithoutQuorum = false // A script that runs at that moment has the same effect.
+	if _, err := w.play(func() {
+		w.unaided = true
+		w.firstStart()
+		w.awaitOK()
+		nodes := w.byRole(w.machines)
+		w.healthy[nodes[active].i] = true
+		w.wait(w.Between(0, 20*second))
+		w.inflict("unplug", nodes[standby], shortestFault)
+		w.wait(shortestFault)
+		w.heal()
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return w.missed != nil
+}
+
+// One second less fails only if a routine request delays the vote, so the sample compares with three seconds less.
+func TestTheStopTimeOfABucketIsTheShortestThatIsSafe(t *testing.T) {
+	t.Parallel()
+	runs, less := uint64(10), 3*second
+	if os.Getenv("WORLD_SEEDS") != "" {
+		runs, less = 350, second
+	}
+	chosen, shorterFails := settingsOfInit()["B-slow"].core.Quorum.Time, false
+	for seed := range runs {
+		if isResetWithoutAPause(t, seed, chosen) {
+			t.Errorf("seed %d: the active node is reset with a stop time of %s", seed, chosen)
+		}
+		shorterFails = shorterFails || isResetWithoutAPause(t, seed, chosen-less)
+	}
+	if !shorterFails {
+		t.Errorf("a stop time of %s would do", chosen-less)
 	}
 }

@@ -110,3 +110,20 @@ func TestDaemonDiesDuringItsStop(t *testing.T) {
 		})
 	}
 }
+
+// While the timings change, one node has the fast ones, and its peer the normal, plain or slow ones.
+func TestMixedTimingsDisturbNothing(t *testing.T) {
+	const s = time.Second
+	for _, setup := range []string{"F-fast", "W-fast", "FW-fast"} {
+		for _, other := range [][2]time.Duration{{s / 2, 3 * s}, {s, 10 * s}, {s, 20 * s}} {
+			for node := range 2 {
+				c := world.Arbitrated(setup, uint64(1+node))
+				c.Beats[node].Keepalive, c.Beats[node].Deadtime = other[0], other[1]
+				c.Timed, c.Progress, c.Chaos = true, world.Progress{From: faultAt, Outage: s}, faultAt+time.Minute
+				if stats, err := world.Run(c, nil); err != nil || stats.PowerCuts > 0 {
+					t.Errorf("%s with %v on node %d: %d resets, %v", setup, other, node, stats.PowerCuts, err)
+				}
+			}
+		}
+	}
+}

@@ -14,11 +14,13 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon"
 	"example.org/classicha.git/heartbeatd/daemon/daemontest"
+	"example.org/classicha.git/heartbeatd/daemon/watchdog"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
-// Setups are the clusters of hb init: with fence devices, a witness host, both, or a bucket.
-var Setups = []string{"F", "W", "FW", "B"}
+// Setups are the clusters of hb init: with fence devices, a witness host, both, or a bucket. A suffix stands for
+// --timings=fast, or for the slowest store that the nodes accept.
+var Setups = []string{"F", "W", "FW", "B", "F-fast", "W-fast", "FW-fast", "B-slow"}
 
 // settings is what hb init writes for PostgreSQL on two nodes, as the daemons read it.
 type settings struct {
@@ -27,7 +29,7 @@ type settings struct {
 	net  replica.NetOptions
 	disk replica.DiskOptions
 
-	watchdog                                       bool
+	watchdog                                       time.Duration // It is 0 without a device.
 	wfc, degrWFC, outdatedWFC, handler, evictAfter time.Duration
 }
 
@@ -49,7 +51,10 @@ func filesOfInit(name string) map[string]config.File {
 	if strings.Contains(name, "W") {
 		err = errors.Join(err, a.SetWitness("192.0.2.31"))
 	}
-	if name == "B" {
+	if strings.HasSuffix(name, "-fast") {
+		err = errors.Join(err, a.SetTimings("fast"))
+	}
+	if strings.Contains(name, "B") {
 		err = errors.Join(err, a.SetWitness("s3://example-ha/db endpoint=https://s3.example.org secrets=/etc/ha.d/bucket.secrets"))
 	}
 	files := map[string]config.File{}
@@ -76,10 +81,13 @@ func readSettings(files map[string]config.File) *settings {
 		return values
 	}
 	startup := section("startup")
-	s := &settings{core: daemon.CoreConfig(conf), ext: conf.Ext, watchdog: conf.HA.Watchdog != "",
+	s := &settings{core: daemon.CoreConfig(conf), ext: conf.Ext,
 		net: must(options.Net(section("net"))), disk: must(options.Disk(section("disk"))),
 		wfc: seconds(startup["wfc-timeout"]), degrWFC: seconds(startup["degr-wfc-timeout"]), outdatedWFC: seconds(startup["outdated-wfc-timeout"]),
 		handler: seconds(find(`outdater -t (\d+)`)), evictAfter: seconds(daemontest.EvictAfter)}
+	if conf.HA.Watchdog != "" {
+		s.watchdog = time.Duration(watchdog.Timeout(watchdog.Deadtime(conf))) * second
+	}
 	s.disk.ALExtents = min(s.disk.ALExtents, 919) // The simulated activity log holds no more.
 	return s
 }
