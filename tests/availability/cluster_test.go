@@ -21,10 +21,10 @@ import (
 
 // setup is F, W, FW, B (a bucket), BP (a bucket behind a proxy that loses, delays and repeats requests), or WT (W, created
 // with olderRelease, upgraded, and tuned). WOA and WOS are W with mixedRelease on the active node or on the standby.
-// FC is F with method=cycle.
+// FC is F with method=cycle. The suffix -fast stands for hb tune --timings=fast, and -slow for the slowest store that works.
 type setup string
 
-var allSetups = []setup{"F", "W", "FW", "B", "BP", "WT", "WOA", "WOS", "FC"}
+var allSetups = []setup{"F", "W", "FW", "B", "BP", "WT", "WOA", "WOS", "FC", "F-fast", "W-fast", "FW-fast", "B-slow"}
 
 func (s setup) hasFencing() bool { return strings.Contains(string(s), "F") }
 func (s setup) hasWitness() bool { return strings.Contains(string(s), "W") }
@@ -144,6 +144,23 @@ func (c *cluster) install(s setup) {
 	}
 	if s.hasBucket() {
 		c.run("serv-a", "hb witness -y "+bucketWitness)
+	}
+	if strings.HasSuffix(string(s), "-fast") {
+		c.tuneToFast()
+	}
+	if s == "B-slow" {
+		c.usual = s3test.Slow(1400 * time.Millisecond)
+		c.store.Set(c.usual)
+	}
+}
+
+// tuneToFast fails if the change moves the service, or if a node is declared dead.
+func (c *cluster) tuneToFast() {
+	owners, start := c.owners(), time.Now().Add(time.Second)
+	time.Sleep(time.Second)
+	c.run("serv-a", "hb tune --timings=fast -y")
+	if journal := c.journals(start); !slices.Equal(c.owners(), owners) || strings.Contains(journal, ": is dead") {
+		c.t.Fatalf("the change of the timings has disturbed the cluster:\n%s", journal)
 	}
 }
 

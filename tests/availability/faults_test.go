@@ -292,7 +292,7 @@ func fill(c *cluster, m *machines.Machine, on bool) error {
 
 // shortOutages end before, during and after the pause and the stop time.
 func shortOutages() (list []fault) {
-	for _, seconds := range []int{4, 7, 10, 13} {
+	for _, seconds := range []int{2, 4, 7, 10, 13} {
 		list = append(list, switchOutage("switch", seconds, allCables))
 	}
 	return list

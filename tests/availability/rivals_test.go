@@ -25,6 +25,7 @@ const (
 	kill9             = "postmaster-kill"
 	standbyPower      = "standby-power"
 	activePower       = "active-power"
+	activeHang        = "active-hang"
 	pgbenchPower      = "active-power-pgbench"
 	pgbenchSwitchover = "switchover-pgbench"
 	activeCords       = "active-cords"
@@ -34,7 +35,7 @@ const (
 )
 
 // The events with a large WAL are last, because they change the settings of PostgreSQL.
-var rows = []string{switchover, pgbenchSwitchover, kill9, standbyPower, activePower, pgbenchPower, activeCords, largeWAL, largeWALCords, waiterReset}
+var rows = []string{switchover, pgbenchSwitchover, kill9, standbyPower, activeHang, activePower, pgbenchPower, activeCords, largeWAL, largeWALCords, waiterReset}
 
 func losesBMC(event string) bool { return event == activeCords || event == largeWALCords }
 
@@ -55,7 +56,9 @@ const (
 	// waiterLimit is how long a waiting client is watched after the service has returned.
 	waiterLimit = 3 * time.Second
 	// cordsLimit is how long a stack may take to recover without the BMC of the lost node. Some never do.
-	cordsLimit = time.Minute
+	cordsLimit = 100 * time.Second
+	// settleTime passes between a stack's recovery and the next event. A daemon that has just started may be more patient.
+	settleTime = 10 * time.Second
 	// quietFor is the part of an outage in which no other lab boots, runs pgbench or begins an event.
 	quietFor = 6 * time.Second
 )
@@ -179,7 +182,7 @@ func (c *contest) measureEvent(event string, phase float64) {
 	case switchover, pgbenchSwitchover:
 		defer c.countRefusals(event)()
 	}
-	time.Sleep(2*time.Second + time.Duration(phase*float64(period)))
+	time.Sleep(settleTime + time.Duration(phase*float64(period)))
 
 	var start time.Time
 	var command errgroup.Group
@@ -224,6 +227,9 @@ func (c *contest) measureEvent(event string, phase float64) {
 			c.record(waiterReset, waiterLimit)
 		}
 	}
+	if event == activeHang { // A stack without fencing has left it hanging.
+		must(c.t, m.PowerOff())
+	}
 	c.repair(event)
 }
 
@@ -237,6 +243,8 @@ func (c *contest) cause(event string, m *machines.Machine) error {
 		return shell(m, "kill -9 $(head -n 1 /var/lib/postgresql/*/main/postmaster.pid)")
 	case standbyPower:
 		return c.peer(m).PowerOff()
+	case activeHang: // Its BMC still says "on".
+		return m.Pause(true)
 	}
 	return m.PowerOff()
 }

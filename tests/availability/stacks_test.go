@@ -36,8 +36,10 @@ func stacks() []stack {
 	}
 	withWitness := ours
 	withWitness.name, withWitness.witness, withWitness.install = "heartbeatd-witness", true, func(c *cluster) { c.install("FW") }
-	list := []stack{patroni(""), pacemaker(""), ours, patroni("-tuned"), pacemaker("-tuned"), withWitness}
-	list[0].polls, list[1].polls = 10*time.Second, 30*time.Second
+	fast := withWitness
+	fast.name, fast.install = "heartbeatd-fast", func(c *cluster) { c.install("FW-fast") }
+	list := []stack{patroni(""), pacemaker(""), withSBD(""), ours, patroni("-tuned"), pacemaker("-tuned"), withSBD("-tuned"), withWitness, fast}
+	list[0].polls, list[1].polls, list[2].polls = 10*time.Second, 30*time.Second, 30*time.Second
 	return list
 }
 
@@ -66,17 +68,35 @@ func patroni(tuning string) stack {
 	return s
 }
 
+// withSBD relies on the watchdogs and a quorum device. It has no other fence device, which it would try first.
+func withSBD(tuning string) stack {
+	s := pacemaker(tuning)
+	s.name, s.witness, s.units = "SBD"+tuning, true, s.units+" sbd corosync-qdevice corosync-qnetd"
+	s.packages = append(s.packages, "sbd", "corosync-qdevice", "corosync-qnetd")
+	s.ready = "corosync-quorumtool -s | grep 'Total votes: *3'; " + s.ready
+	s.install = func(c *cluster) {
+		c.runScript("pacemaker.sh", "start_qnetd", "witness")
+		c.installPacemaker("arbiter="+witnessAddress+"; ", tuning)
+	}
+	return s
+}
+
+// installPacemaker begins each call with the variables.
+func (c *cluster) installPacemaker(variables, tuning string) {
+	c.run("serv-a", createDatabase)
+	c.runScript("pacemaker.sh", variables+"prepare_node "+tuning, "serv-a", "serv-b")
+	c.runScript("pacemaker.sh", "copy_data", "serv-a")
+	must(c.t, c.onBoth(func(m *machines.Machine) error {
+		return shell(m, "systemctl start --no-block corosync pacemaker && { ! systemctl -q is-enabled corosync-qdevice || systemctl start --no-block corosync-qdevice; }")
+	}))
+	c.runScript("pacemaker.sh", variables+"add_resources "+tuning, "serv-a")
+}
+
 func pacemaker(tuning string) stack {
 	return stack{
 		name: "Pacemaker" + tuning, debs: "/drbdd_", units: "corosync pacemaker", hosts: virtualIP,
 		packages: []string{"pacemaker", "pacemaker-cli-utils", "corosync", "kmod", "psmisc"},
-		install: func(c *cluster) {
-			c.run("serv-a", createDatabase)
-			c.runScript("pacemaker.sh", "prepare_node "+tuning, "serv-a", "serv-b")
-			c.runScript("pacemaker.sh", "copy_data", "serv-a")
-			c.runScript("pacemaker.sh", "systemctl enable --now corosync pacemaker", "serv-a", "serv-b")
-			c.runScript("pacemaker.sh", "add_resources "+tuning, "serv-a")
-		},
+		install:  func(c *cluster) { c.installPacemaker("", tuning) },
 		ready: mirrored + `crm_resource --clear -r mirror-clone
 			if crm_mon -1 | grep 'Failed Resource'; then crm_resource --cleanup; exit 1; fi
 			crm_resource --wait; crm_mon -1 | grep 'Unpromoted: '; crm_mon -1 | grep 'pgsql):.*Started'

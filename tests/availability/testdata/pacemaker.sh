@@ -1,16 +1,39 @@
 #!/bin/sh
 # Pacemaker with IPMI fencing and drbdd. The monitors have the intervals that their agents suggest.
 # An argument selects short timings, and fencing that does not wait for the power-on.
-version=$(ls /usr/lib/postgresql)
+# If $arbiter names a host, SBD and a quorum device on that host take the place of IPMI.
+version=$(ls /usr/lib/postgresql) arbiter=
+
+start_qnetd() {
+	echo 'COROSYNC_QNETD_OPTIONS="-s off"' >/etc/default/corosync-qnetd
+	systemctl enable --now corosync-qnetd
+}
+
+# The watchdog must outlast the quorum device's sync_timeout, which is 30 s by default. Tuned, it has the 4 s of ours.
+watchdog_timeout() { if [ -n "$1" ]; then echo 4; else echo 35; fi; }
+
+prepare_sbd() {
+	printf '%s\n' SBD_WATCHDOG_DEV=/dev/watchdog "SBD_WATCHDOG_TIMEOUT=$(watchdog_timeout "$1")" SBD_PACEMAKER=yes SBD_STARTMODE=always \
+		SBD_SYNC_RESOURCE_STARTUP=yes SBD_MOVE_TO_ROOT_CGROUP=no SBD_OPTS=-R >/etc/default/sbd
+	mkdir -p /etc/systemd/system/sbd.service.d
+	# The kernel is the host's, so sbd gets neither sysrq nor reboot(2). Only the lab's watchdog resets the machine.
+	printf '%s\n' '[Service]' ProtectKernelTunables=yes CapabilityBoundingSet=~CAP_SYS_BOOT >/etc/systemd/system/sbd.service.d/lab.conf
+	systemctl enable sbd corosync-qdevice
+}
 
 prepare_node() {
 	(umask 77 && printf '%0256d' 7 >/etc/corosync/authkey)
+	votes='two_node: 1'
+	if [ -n "$arbiter" ]; then
+		votes="device {;model: net;votes: 1;${1:+timeout: 1000;sync_timeout: 3000;}net {;host: $arbiter;algorithm: ffsplit;tls: off;};}"
+		prepare_sbd "$1"
+	fi
 	# Corosync gets no real-time priority, because the kernel is the host's.
 	tr ';' '\n' >/etc/corosync/corosync.conf <<END
 totem {;version: 2;cluster_name: shop;crypto_cipher: aes256;crypto_hash: sha256;${1:+token: 1000};}
 logging {;to_syslog: yes;}
 system {;sched_rr: no;move_to_root_cgroup: no;allow_knet_handle_fallback: yes;}
-quorum {;provider: corosync_votequorum;two_node: 1;}
+quorum {;provider: corosync_votequorum;$votes;}
 nodelist {
 node {;name: serv-a;nodeid: 1;ring0_addr: 192.0.2.11;ring1_addr: 198.51.100.11;}
 node {;name: serv-b;nodeid: 2;ring0_addr: 192.0.2.12;ring1_addr: 198.51.100.12;}
@@ -28,6 +51,7 @@ resource r0 {
 END
 	systemctl disable postgresql drbd
 	systemctl stop "postgresql@$version-main"
+	systemctl enable corosync pacemaker
 	systemctl enable --now drbdd
 	drbdadm create-md --force r0
 	drbdadm up r0
@@ -81,10 +105,16 @@ bmc() {
 add_resources() {
 	timeout 120 sh -c 'until crm_mon -1 | grep -F "Online: [ serv-a serv-b"; do sleep 1; done'
 	bin=/usr/lib/postgresql/$version/bin every=${1:+1s}
+	devices="$(bmc serv-a 203.0.113.11 "$1")$(bmc serv-b 203.0.113.12 "$1")"
+	bans='<rsc_location id="not-a" rsc="fence-serv-a" node="serv-a" score="-INFINITY"/>
+<rsc_location id="not-b" rsc="fence-serv-b" node="serv-b" score="-INFINITY"/>'
+	if [ -n "$arbiter" ]; then
+		devices='' bans=''
+		crm_attribute --name stonith-watchdog-timeout --update $((2 * $(watchdog_timeout "$1")))
+	fi
 	cibadmin --modify --scope configuration --xml-pipe <<END
 <configuration><resources>
-$(bmc serv-a 203.0.113.11 "$1")
-$(bmc serv-b 203.0.113.12 "$1")
+$devices
 <clone id="mirror-clone">
 $(attributes meta_attributes clone promotable=true clone-max=2 notify=true)
 $(primitive mirror drbdd:drbd 10s drbd_resource=r0)
@@ -97,8 +127,7 @@ $(primitive pg heartbeat:pgsql "${every:-30s}" "pgctl=$bin/pg_ctl" "psql=$bin/ps
 </group></resources><constraints>
 <rsc_colocation id="with" rsc="db" with-rsc="mirror-clone" with-rsc-role="Promoted" score="INFINITY"/>
 <rsc_order id="after" first="mirror-clone" first-action="promote" then="db" then-action="start"/>
-<rsc_location id="not-a" rsc="fence-serv-a" node="serv-a" score="-INFINITY"/>
-<rsc_location id="not-b" rsc="fence-serv-b" node="serv-b" score="-INFINITY"/>
+$bans
 </constraints></configuration>
 END
 }
