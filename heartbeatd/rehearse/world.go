@@ -183,7 +183,7 @@ func (w *World) scripts() (count int, total, longest time.Duration) {
 // quiet is so long that nothing can be about to happen when nothing has happened.
 func (w *World) quiet() time.Duration {
 	c := &w.s.Config
-	d := 2*c.Initdead + 4*c.Deadtime + c.FailbackDelay + c.FenceDelay + c.FailoverLease + quorum.Waits(c.Deadtime+c.Quorum.Time) + bootTime + 30*time.Second
+	d := 2*c.Initdead + 4*c.Deadtime + c.FailbackDelay + c.FenceDelay + c.FailoverLease + (c.Deadtime+c.Quorum.Time)*11/10 + bootTime + 30*time.Second
 	for _, m := range c.Monitors {
 		d = max(d, m.Grace+time.Duration(m.Fall+1)*(m.Interval+m.Timeout))
 	}
