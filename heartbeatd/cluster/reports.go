@@ -53,7 +53,7 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 		values = append(values, f[1])
 	}
 	said := strings.Join(values, "\n")
-	if t == "status" && said == n.reports.LastSent && n.clock.Now.Before(n.reports.RepeatAt) && !n.shutdown.keeps {
+	if t == "status" && said == n.reports.LastSent && n.clock.Now.Before(n.reports.RepeatAt) && !n.shutdown.keeps && !n.peerMayHaveLost() {
 		return
 	}
 	m.Set(reports.FieldSame, n.reports.OwnSettings())
@@ -65,6 +65,13 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 	if t == "status" {
 		n.reports.LastSent, n.reports.RepeatAt = said, n.clock.Now.Add(reports.Interval)
 	}
+}
+
+// peerMayHaveLost reports whether a peer that has returned may still run a group that this node has taken over. It resets
+// itself only when it sees that in a report, and each confirmed heartbeat moves its deadline meanwhile.
+func (n *Node) peerMayHaveLost() bool {
+	p := n.roster.Partner()
+	return p != nil && p.Alive() && n.votes.NeedsVote(p)
 }
 
 // hearPicture takes what p told in a status or a report.

@@ -27,7 +27,7 @@ func TestResumedMachine(t *testing.T) {
 
 // TestResumedMachineThatIsStopping lets the loser hear the winner only after it has begun a stop that hangs.
 func TestResumedMachineThatIsStopping(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range uint64(16) {
 		config := Arbitrated("B", seed)
 		config.Direct, config.Serial, config.PerGroup = true, true, seed%2 == 0
 		w := newWorld(config, nil)

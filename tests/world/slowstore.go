@@ -61,7 +61,8 @@ func (h *heart) serveSlowStore() {
 		h.event(cluster.WitnessSaid{ID: s.ask.ID, Holder: a.Holder, Waiting: a.Waiting, StateCounter: a.StateCounter})
 	}
 	read(func() {
-		if holder := w.vote.Holder; !(ask.Do == quorum.Take && holder == "" || ask.Do == quorum.Free && holder == h.m.name) {
+		changes := ask.Do == quorum.Take && w.vote.Holder == "" || ask.Do == quorum.Free && w.vote.Holder == h.m.name
+		if !changes {
 			deliver(h.exchange(ask))
 			return
 		}
