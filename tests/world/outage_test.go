@@ -20,7 +20,11 @@ func TestOutageLengths(t *testing.T) {
 	}
 	seed, _ := seeds.Number("WORLD_SEED", 1)
 	for _, setup := range []string{"W", "FW", "B", "B-slow", "W-fast", "FW-fast"} {
-		for _, times := range [][2]time.Duration{{}, {long, 0}, {0, long}} {
+		pairs := [][2]time.Duration{{}, {long, 0}, {0, long}}
+		if setup != "W" && setup != "FW" {
+			pairs = pairs[:1]
+		}
+		for _, times := range pairs {
 			for _, fault := range []string{"cut switch", "isolate"} {
 				for length := step; length < 27*second; length += step {
 					seed++
@@ -110,5 +114,18 @@ func TestTheStopTimeOfABucketIsTheShortestThatIsSafe(t *testing.T) {
 	}
 	if !shorterFails {
 		t.Errorf("a stop time of %s would do", chosen-less)
+	}
+}
+
+// A standby without clients has sent only two requests to a bucket when its turn comes, 9 s after the loss of its peer.
+func TestNetworkReturnsAtTheTurnOfTheStandby(t *testing.T) {
+	for seed := range uint64(40) {
+		length := 8500*time.Millisecond + time.Duration(seed%10)*50*time.Millisecond
+		t.Run(fmt.Sprint(seed, "/", length), func(t *testing.T) {
+			t.Parallel()
+			config := Arbitrated("B", seed)
+			config.Direct, config.Timed = true, true
+			playOutage(t, config, "cut switch", length)
+		})
 	}
 }

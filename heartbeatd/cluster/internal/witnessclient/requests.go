@@ -143,7 +143,9 @@ func (c *Client) record(a Answer) {
 	if c.firstAnswer.IsZero() {
 		c.firstAnswer = now
 	}
-	if c.unanswered > silentAfter || c.unanswered == silentAfter && !c.Reachable() { // A node sends nothing while it awaits its turn.
+	// A node sends nothing while it awaits its turn, so fewer requests can show an outage too. A bucket still counts as reachable then.
+	silent := !c.Reachable() || c.isBucket() && now.Sub(c.lastAnswer) >= c.cfg.Deadtime
+	if c.unanswered > silentAfter || c.unanswered == silentAfter && silent {
 		c.backAt = now
 	}
 	c.lastAnswer, c.latency, c.unanswered = now, max(now.Sub(c.sentAt), a.Took), 0
