@@ -325,39 +325,3 @@ func TestTuneSituations(t *testing.T) {
 		}
 	})
 }
-
-func fastPair(t *testing.T) *hosttest.World {
-	w := witnessed(t)
-	hb(t, w, "a", "tune --timings=fast -y")
-	return w
-}
-
-func TestTuneToFastTimings(t *testing.T) {
-	scenario{world: witnessed, node: "a", line: "tune --timings=fast -y", check: uses("deadtime 1\n", "keepalive 0.2", "timeout 15;", "stop 5s")}.explore(t)
-}
-
-func TestFastTimingsSituations(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := pairAndWitnessHost(t)
-		refused(t, w, "a", "tune --timings=quick -y", "use fast, normal or slow")
-		refused(t, w, "a", "tune --timings=fast -y", "need fence devices or a witness")
-		w = witnessed(t)
-		refused(t, w, "a", "tune --timings=fast --keep=deadtime -y", "your own")
-		w.Nodes["b"].Installed.Version = "0.5.0"
-		refused(t, w, "a", "tune --timings=fast -y", "upgrade b")
-
-		w = fastPair(t)
-		for _, name := range []string{"a", "b"} {
-			w.Nodes[name].Units["postgresql.service"] = &hosttest.Unit{}
-		}
-		hb(t, w, "a", "add postgresql --vip=192.0.2.77/24 -y")
-		hb(t, w, "a", "tune -y")
-		uses("deadtime 1\n", "interval=2s kill=3s", "stop 16s")(t, w)
-		hb(t, w, "b", "tune --timings=normal -y")
-		uses("deadtime 3\n", "timeout 30;", "interval=5s kill=10s", "stop 18s")(t, w)
-
-		w = fastPair(t)
-		hb(t, w, "a", "witness --remove -y")
-		uses("deadtime 10\n", "keepalive 1\n", "!timeout 15;")(t, w)
-	})
-}

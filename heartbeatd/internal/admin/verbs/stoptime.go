@@ -13,16 +13,16 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
-// pausable returns design.Cluster.Pausable for a running cluster that has or gets this witness. An older release needs too
-// long for a pause, or requests the vote from a bucket in the wrong order.
-func (c *call) pausable(ctx context.Context, conf *config.Config, witness string) (bool, error) {
+// pausable returns design.Cluster.Pausable for a running cluster that is to become next. An older release needs too long
+// for a pause, requests the vote from a bucket in the wrong order, or has too small a margin with the fast timings.
+func (c *call) pausable(ctx context.Context, conf *config.Config, next design.Cluster) (bool, error) {
 	release := "0.4.0"
 	for _, g := range conf.Resources.Groups { // A target may have triggers.
 		if slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return services.IsTrigger(r.Raw) || path.Ext(r.Script) == ".target" }) {
 			release = "0.5.0"
 		}
 	}
-	if config.IsBucket(witness) {
+	if config.IsBucket(next.Witness) || next.Timings == design.Fast {
 		release = design.TimingsRelease
 	}
 	if old, err := c.olderNode(ctx, release); old != "" || err != nil {
@@ -52,7 +52,7 @@ func (c *call) examine(ctx context.Context, set files.Set) (design.Cluster, erro
 	}
 	conf, err := set.Config(c.Env())
 	if err == nil {
-		cluster.Pausable, err = c.pausable(ctx, conf, cluster.Witness)
+		cluster.Pausable, err = c.pausable(ctx, conf, cluster)
 	}
 	return cluster, err
 }

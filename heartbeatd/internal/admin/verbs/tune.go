@@ -98,7 +98,7 @@ func (c *call) tune(ctx context.Context) error {
 		}
 	}
 	if cluster.Witness != "" {
-		if cluster.Pausable, err = c.pausable(ctx, conf, cluster.Witness); err != nil {
+		if cluster.Pausable, err = c.pausable(ctx, conf, cluster); err != nil {
 			return err
 		}
 	}

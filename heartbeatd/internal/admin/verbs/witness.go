@@ -94,10 +94,10 @@ func (c *call) witnessDifference(ctx context.Context, set files.Set, conf *confi
 		return nil, design.Difference{}, err
 	}
 	after, err := design.Read(set, c.Env())
-	if err == nil {
-		after.Pausable, err = c.pausable(ctx, conf, value)
-	}
 	before.Witness, after.Witness = "", value
+	if err == nil {
+		after.Pausable, err = c.pausable(ctx, conf, after)
+	}
 	return set, design.Diff(before, after), err
 }
 

@@ -1,0 +1,130 @@
+package verbs
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+)
+
+const (
+	bucketSecrets = hosttest.Dir + "/bucket.secrets"
+	aBucket       = "s3://ha/shop endpoint=https://s3.example.org secrets=" + bucketSecrets
+	bucketStop    = "no_quorum stop 8s"
+	beforeTimings = "0.5.0"
+)
+
+func withCredentials(w *hosttest.World) *hosttest.World {
+	w.Nodes["a"].Files[bucketSecrets] = "access_key=A\nsecret_key=B\n"
+	return w
+}
+
+func fastPair(t *testing.T) *hosttest.World {
+	w := witnessed(t)
+	hb(t, w, "a", "tune --timings=fast -y")
+	return w
+}
+
+func TestTuneToFastTimings(t *testing.T) {
+	scenario{world: witnessed, node: "a", line: "tune --timings=fast -y", check: uses("deadtime 1\n", "keepalive 0.2", "timeout 15;", "stop 5s")}.explore(t)
+}
+
+func TestFastTimingsSituations(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := pairAndWitnessHost(t)
+		refused(t, w, "a", "tune --timings=quick -y", "use fast, normal or slow")
+		refused(t, w, "a", "tune --timings=fast -y", "need fence devices or a witness")
+		w = witnessed(t)
+		refused(t, w, "a", "tune --timings=fast --keep=deadtime -y", "your own")
+		w.Nodes["b"].Installed.Version = "0.5.0"
+		refused(t, w, "a", "tune --timings=fast -y", "upgrade b")
+
+		w = fastPair(t)
+		for _, name := range []string{"a", "b"} {
+			w.Nodes[name].Units["postgresql.service"] = &hosttest.Unit{}
+		}
+		hb(t, w, "a", "add postgresql --vip=192.0.2.77/24 -y")
+		hb(t, w, "a", "tune -y")
+		uses("deadtime 1\n", "interval=2s kill=3s", "stop 16s")(t, w)
+		hb(t, w, "b", "tune --timings=normal -y")
+		uses("deadtime 3\n", "timeout 30;", "interval=5s kill=10s", "stop 18s")(t, w)
+
+		w = fastPair(t)
+		hb(t, w, "a", "witness --remove -y")
+		uses("deadtime 10\n", "keepalive 1\n", "!timeout 15;")(t, w)
+	})
+}
+
+func TestABucketKeepsTheLongStopTimeBesideAnOlderNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := withCredentials(pairAndWitnessHost(t))
+		w.Nodes["b"].Installed.Version = beforeTimings
+		for _, line := range []string{"witness " + aBucket + " -y", "tune -y"} {
+			hb(t, w, "a", line)
+			uses(longStop)(t, w)
+		}
+		w.Nodes["b"].Installed = host.Own()
+		replaceOnPair(t, w)
+		hb(t, w, "a", "tune -y")
+		uses(bucketStop)(t, w)
+	})
+}
+
+func TestFastTimingsByHandGetNoShortStopTimeBesideAnOlderNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := fastPair(t)
+		w.Nodes["b"].Installed.Version = beforeTimings
+		replaceOnPair(t, w, "stop 5s", "stop 16s")
+		hb(t, w, "a", "tune -y")
+		uses("deadtime 1\n", "stop 16s")(t, w)
+	})
+}
+
+func TestNodeAddRefusesAReleaseThatIsTooOldForTheTimings(t *testing.T) {
+	for name, world := range map[string]func(*testing.T) *hosttest.World{
+		"fast":   fastPair,
+		"bucket": after(func(t *testing.T) *hosttest.World { return withCredentials(pairAndWitnessHost(t)) }, "witness "+aBucket+" -y"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := world(t)
+				w.Replace("b")
+				w.Settle()
+				w.Nodes["b"].Installed.Version = beforeTimings
+				refused(t, w, "a", "node add b -y", "needs heartbeatd 0.6.0 or later; upgrade b first")
+			})
+		})
+	}
+}
+
+func TestInitRefusesTheFastTimings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := servers(t)
+		line := initA + initB + initDB + " --timings=fast"
+		refused(t, w, "a", line, "need fence devices or a witness")
+		w.Nodes["b"].Installed.Version = beforeTimings
+		refused(t, w, "a", line+initFences, "upgrade b")
+		w.Nodes["b"].Installed = host.Own()
+		hb(t, w, "a", line+initFences)
+		uses("keepalive 0.2", "timeout 15;")(t, w)
+	})
+}
+
+func TestInitGivesABucketTheStopTimeThatThePeerAllows(t *testing.T) {
+	for version, want := range map[string]string{beforeTimings: longStop, host.Own().Version: bucketStop} {
+		synctest.Test(t, func(t *testing.T) {
+			w := withCredentials(servers(t))
+			w.Nodes["b"].Installed.Version = version
+			args := append(strings.Fields(initA + initB + initDB)[1:], "--witness="+aBucket)
+			if err := w.Run("a", hosttest.Fault{}, func(ctx context.Context, network host.Network) error {
+				return initOn(ctx, Program{Dir: hosttest.Dir, Network: network, Out: t.Output(), Err: t.Output()}, initVerb.translate(args))
+			}); err != nil {
+				t.Fatal(err)
+			}
+			uses(want)(t, w)
+		})
+	}
+}
