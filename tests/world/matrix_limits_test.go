@@ -179,8 +179,8 @@ func (c cell) limit(w *World) time.Duration {
 		limit = 26 * second // The standby's lease has to end.
 	case undisturbed:
 		limit = 10 * second
-	case c.has("B"):
-		limit = 35 * second // The peer's long stop time may have to end.
+	case c.voteTime() > 0 && s.either(switching):
+		limit = 35 * second // A node that runs a script cannot pause. If the vote is late, it restarts and waits for initdead.
 	default:
 		limit = 25 * second
 	}

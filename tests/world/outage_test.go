@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,7 +22,7 @@ func TestOutageLengths(t *testing.T) {
 	seed, _ := seeds.Number("WORLD_SEED", 1)
 	for _, setup := range []string{"W", "FW", "B", "B-slow", "W-fast", "FW-fast"} {
 		pairs := [][2]time.Duration{{}, {long, 0}, {0, long}}
-		if setup != "W" && setup != "FW" {
+		if strings.Contains(setup, "-") { // The variants repeat the rules of their setup.
 			pairs = pairs[:1]
 		}
 		for _, times := range pairs {
