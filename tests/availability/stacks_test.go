@@ -38,8 +38,8 @@ func stacks() []stack {
 	withWitness.name, withWitness.witness, withWitness.install = "heartbeatd-witness", true, func(c *cluster) { c.install("FW") }
 	fast := withWitness
 	fast.name, fast.install = "heartbeatd-fast", func(c *cluster) { c.install("FW-fast") }
-	list := []stack{patroni(""), pacemaker(""), withSBD(""), ours, patroni("-tuned"), pacemaker("-tuned"), withSBD("-tuned"), withWitness, fast}
-	list[0].polls, list[1].polls, list[2].polls = 10*time.Second, 30*time.Second, 30*time.Second
+	list := []stack{withSBD(""), patroni(""), pacemaker(""), ours, patroni("-tuned"), pacemaker("-tuned"), withSBD("-tuned"), withWitness, fast}
+	list[0].polls, list[1].polls, list[2].polls = 30*time.Second, 10*time.Second, 30*time.Second
 	return list
 }
 
