@@ -56,7 +56,7 @@ func (c *cluster) awaitText(m *machines.Machine, command, text string) error {
 	if !testkit.Poll(90*time.Second, func() bool {
 		time.Sleep(time.Second)
 		out, _ = m.Try("sh", "-c", command)
-		return strings.Contains(out, text)
+		return strings.Contains(strings.Join(strings.Fields(out), " "), text) // The status wraps its lines.
 	}) {
 		return fmt.Errorf("%s on %s does not print %q:\n%s", command, m.Name(), text, out)
 	}
