@@ -13,9 +13,9 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
-// pausable returns design.Cluster.Pausable for a running cluster that is to become next. An older release needs too long
+// shortStopRelease returns the first release that can use a short stop time in next. An older one needs too long
 // for a pause, requests the vote from a bucket in the wrong order, or has too small a margin with the fast timings.
-func (c *call) pausable(ctx context.Context, conf *config.Config, next design.Cluster) (bool, error) {
+func shortStopRelease(conf *config.Config, next design.Cluster) string {
 	release := "0.4.0"
 	for _, g := range conf.Resources.Groups { // A target may have triggers.
 		if slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return services.IsTrigger(r.Raw) || path.Ext(r.Script) == ".target" }) {
@@ -25,7 +25,12 @@ func (c *call) pausable(ctx context.Context, conf *config.Config, next design.Cl
 	if config.IsBucket(next.Witness) || next.Timings == design.Fast {
 		release = design.TimingsRelease
 	}
-	if old, err := c.olderNode(ctx, release); old != "" || err != nil {
+	return release
+}
+
+// pausable returns design.Cluster.Pausable for a running cluster that is to become next.
+func (c *call) pausable(ctx context.Context, conf *config.Config, next design.Cluster) (bool, error) {
+	if old, err := c.olderNode(ctx, shortStopRelease(conf, next)); old != "" || err != nil {
 		return false, err
 	}
 	return c.pausableOn(ctx, conf, c.Nodes)

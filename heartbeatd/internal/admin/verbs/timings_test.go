@@ -66,6 +66,9 @@ func TestABucketKeepsTheLongStopTimeBesideAnOlderNode(t *testing.T) {
 			hb(t, w, "a", line)
 			uses(longStop)(t, w)
 		}
+		if out := hb(t, w, "a", "tune -y"); !strings.Contains(out, "the stop time cannot be shortened until you upgrade b") {
+			t.Errorf("hb check advises hb tune, which does not say why it keeps the stop time:\n%s", out)
+		}
 		w.Nodes["b"].Installed = host.Own()
 		replaceOnPair(t, w)
 		hb(t, w, "a", "tune -y")

@@ -98,7 +98,11 @@ func (c *call) tune(ctx context.Context) error {
 		}
 	}
 	if cluster.Witness != "" {
-		if cluster.Pausable, err = c.pausable(ctx, conf, cluster); err != nil {
+		if old, err := c.olderNode(ctx, shortStopRelease(conf, cluster)); err != nil {
+			return err
+		} else if old != "" {
+			c.Printf("Note: the stop time cannot be shortened until you upgrade %s.", old)
+		} else if cluster.Pausable, err = c.pausableOn(ctx, conf, c.Nodes); err != nil {
 			return err
 		}
 	}
