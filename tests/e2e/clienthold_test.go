@@ -97,9 +97,10 @@ func TestKernelEndsTheHold(t *testing.T) {
 			r.must(err)
 			r.sh("node1", "kill -"+signal+" $(cat /run/heartbeat.pid)")
 			r.must(testkit.Wait(30*time.Second, "an answer", func() bool { return r.dial(heldPorts[0], time.Second) == nil }))
-			if tables := r.sh("node1", "nft list tables"); strings.Contains(tables, "heartbeatd_hold") != (signal == "STOP") {
-				t.Errorf("the tables are %q", tables)
-			}
+			// The kernel unhooks the table of a dead process before it takes that table off the list.
+			r.must(testkit.Wait(5*time.Second, "only a suspended daemon has a table", func() bool {
+				return strings.Contains(r.sh("node1", "nft list tables"), "heartbeatd_hold") == (signal == "STOP")
+			}))
 		})
 	}
 }
