@@ -45,6 +45,8 @@ func Apply(set files.Set, env files.Env, changes []Change) (files.Set, error) {
 		case c.File == DrbddCF:
 			key := strings.Fields(c.Statement(""))
 			drbddCF = drbddCF.Without(key...).WithDefault(c.Value, key...)
+		case c.File == DRBDConf && c.Value == "":
+			e.RemoveOption(c.Mirror, c.Section, c.Name)
 		case c.File == DRBDConf:
 			e.SetOption(c.Mirror, c.Section, c.Name, c.Value)
 		case c.Resource != "", c.Name == "drill" && c.Have != "":

@@ -47,6 +47,18 @@ func (e *Editor) SetOption(resource string, section drbd.Section, name, value st
 	})
 }
 
+// RemoveOption removes an option from one resource, or from "common".
+func (e *Editor) RemoveOption(resource string, section drbd.Section, name string) {
+	e.editResource(resource, func(d *mirrorDraft, r *drbd.Resource) {
+		for key, o := range options(r) {
+			if key.name == section.String()+" "+name {
+				d.replace(o.Pos.File, d.at(o.Pos), "")
+				delete(d.want, key)
+			}
+		}
+	})
+}
+
 // AddResource appends the text of a resource to DRBD's main file, which it creates if there is none.
 func (e *Editor) AddResource(text string) {
 	e.editDRBD(func(d *mirrorDraft) {

@@ -32,6 +32,20 @@ func TestTuneToFastTimings(t *testing.T) {
 	scenario{world: witnessed, node: "a", line: "tune --timings=fast -y", check: uses("deadtime 1\n", "keepalive 0.2", "timeout 15;", "stop 5s")}.explore(t)
 }
 
+func TestTuneGoesFromAnyTimingsToAnyOthers(t *testing.T) {
+	inBubble(t, witnessed, func(t *testing.T, w *hosttest.World) {
+		deadtimes := map[string]string{"fast": "deadtime 1\n", "normal": "deadtime 3", "slow": "deadtime 20"}
+		for timings := range strings.FieldsSeq("slow fast slow normal fast normal") {
+			hb(t, w, "a", "tune -y --timings="+timings)
+			uses(deadtimes[timings])(t, w)
+			wantText(t, w, "ab", drbdConf, "ping-timeout 30", timings == "slow")
+			if out := hb(t, w, "a", "tune -y"); !strings.Contains(out, "nothing to change") {
+				t.Errorf("after --timings=%s:\n%s", timings, out)
+			}
+		}
+	})
+}
+
 func TestFastTimingsSituations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := pairAndWitnessHost(t)
