@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"os/user"
@@ -12,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/term"
 )
@@ -62,6 +64,7 @@ type refusal uint8
 const (
 	notRefused refusal = iota
 	noConnection
+	noGreeting
 	noHostKey
 	noLogin
 	noSudo
@@ -69,12 +72,16 @@ const (
 )
 
 var refusals = []*regexp.Regexp{
-	noConnection: regexp.MustCompile(`(?m)^ssh: (Could not resolve|connect to host)`),
+	noConnection: regexp.MustCompile(`(?m)^ssh: (Could not resolve|connect to host)|^Connection closed by UNKNOWN`), // The latter comes from a proxy.
+	noGreeting:   regexp.MustCompile(`(?m)^(kex_exchange_identification: |Connection closed by \S+ port |Connection timed out during banner)`),
 	noHostKey:    regexp.MustCompile(`Host key verification failed`),
 	noLogin:      regexp.MustCompile(`Permission denied \(|Too many authentication|Please login as`),
 	noSudo:       regexp.MustCompile(noSudoText),
 	wrongHost:    regexp.MustCompile(wrongHostText),
 }
+
+// endsAddress reports whether no other account can do better at that address.
+func (r refusal) endsAddress() bool { return r == noConnection || r == noGreeting }
 
 func refusalIn(output string) refusal {
 	for r := noConnection; r <= wrongHost; r++ {
@@ -136,7 +143,7 @@ func (s *Shell) connect(ctx context.Context, host, script string) attempt {
 	var refused []attempt
 	if ok {
 		a := s.try(ctx, host, known, script)
-		if a.refusal != noConnection {
+		if !a.refusal.endsAddress() {
 			return a
 		}
 		refused, addresses = []attempt{a}, slices.DeleteFunc(addresses, func(a string) bool { return a == known.address })
@@ -145,11 +152,11 @@ func (s *Shell) connect(ctx context.Context, host, script string) attempt {
 	if !ok {
 		logins = s.logins(ctx, host, own)
 	}
+	denied := map[route]bool{} // sshd and fail2ban count each failed login.
 	for _, address := range addresses {
-		denied := map[route]bool{} // fail2ban counts each failed login.
 		for _, r := range logins {
-			plain := route{login: r.login, caller: r.caller, prompts: r.prompts}
-			if denied[plain] || r.prompts && address != "" && refused[0].refusal != noConnection {
+			plain := route{login: r.login, caller: r.caller, prompts: r.prompts, address: address}
+			if denied[plain] || r.prompts && address != "" && !refused[0].refusal.endsAddress() {
 				continue
 			}
 			r.address = address
@@ -161,7 +168,12 @@ func (s *Shell) connect(ctx context.Context, host, script string) attempt {
 			if a.refusal != noSudo {
 				refused = append(refused, a)
 			}
-			if a.refusal == noConnection || a.refusal == wrongHost {
+			if a.refusal == noLogin && address == "" {
+				for _, plain.address = range own.addresses(ctx) {
+					denied[plain] = true
+				}
+			}
+			if a.refusal.endsAddress() || a.refusal == wrongHost {
 				break
 			}
 		}
@@ -236,14 +248,22 @@ func (s *Shell) logins(ctx context.Context, host string, own sshConfig) (list []
 
 // sshConfig is what the configuration of ssh says about a host.
 type sshConfig struct {
-	account, port string
-	keyNames      []string // known_hosts may have the host key under these names.
-	hasKey        bool     // ssh has a private key or an agent.
+	account, hostname, port string
+	keyNames                []string // known_hosts may have the host key under these names.
+	hasKey                  bool     // ssh has a private key or an agent.
+}
+
+// addresses returns those behind the name of the host, as far as they can be found quickly.
+func (c sshConfig) addresses(ctx context.Context) []string {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	list, _ := net.DefaultResolver.LookupHost(ctx, c.hostname)
+	return list
 }
 
 func (s *Shell) configured(ctx context.Context, r route) sshConfig {
 	_, name, _ := strings.Cut(login(r.login), "@")
-	c, hostname := sshConfig{account: "root", port: "22", hasKey: os.Getenv("SSH_AUTH_SOCK") != ""}, name
+	c := sshConfig{account: "root", hostname: name, port: "22", hasKey: os.Getenv("SSH_AUTH_SOCK") != ""}
 	out, _ := s.ssh(ctx, r, "-G", "--", r.login).Output()
 	for line := range strings.Lines(string(out)) {
 		switch key, value, _ := strings.Cut(strings.TrimSpace(line), " "); key {
@@ -252,7 +272,7 @@ func (s *Shell) configured(ctx context.Context, r route) sshConfig {
 		case "port":
 			c.port = value
 		case "hostname":
-			hostname = value
+			c.hostname = value
 		case "identityfile":
 			if me, err := user.Current(); err == nil && strings.HasPrefix(value, "~/") {
 				value = me.HomeDir + value[1:]
@@ -262,9 +282,9 @@ func (s *Shell) configured(ctx context.Context, r route) sshConfig {
 		}
 	}
 	if c.port != "22" {
-		c.keyNames = []string{"[" + hostname + "]:" + c.port}
+		c.keyNames = []string{"[" + c.hostname + "]:" + c.port}
 	}
-	c.keyNames = slices.Compact(append(c.keyNames, hostname, name))
+	c.keyNames = slices.Compact(append(c.keyNames, c.hostname, name))
 	return c
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// fakeSSH runs commands on this machine. It logs each login, and refuses what $DOWN and $DENIED name.
+// fakeSSH runs commands on this machine. It logs each login, and refuses what $DOWN, $BLOCKED and $DENIED name.
 const fakeSSH = `#!/bin/sh
 address=name alias=
 while [ "$1" != -- ]; do
@@ -20,6 +20,7 @@ while [ "$1" != -- ]; do
 	shift
 done
 case " $DOWN " in *" $address "*) echo "ssh: connect to host $address port 2222: No route to host" >&2; exit 255 ;; esac
+case " $BLOCKED " in *" $address "*) printf 'Connection closed by 192.0.2.12 port 2222\r\n' >&2; exit 255 ;; esac
 [ $address = name ] || [ "$alias" = '[192.0.2.12]:2222' ] || { echo "Host key verification failed." >&2; exit 255; }
 printf '%s ' "${2%@*}@$address" >>"$LOGINS"
 [ "${2%@*}" != "$DENIED" ] || { echo "$2: Permission denied (publickey)." >&2; exit 255; }
@@ -68,6 +69,33 @@ func TestAHostIsReachedOverAnyLinkThatIsLeft(t *testing.T) {
 		if out, _, err := s.Exec(t.Context(), "b", "echo $HERE", Patience); strings.TrimSpace(out) != c.want || (err != nil) != (c.want == "") {
 			t.Errorf("%+v: %q, %v", c, out, err)
 		}
+	}
+}
+
+func TestAnAccountIsRejectedOnlyOnceAtEachAddress(t *testing.T) {
+	logins, s := fakeHost(t, "root", ""), Open(false)
+	defer s.Close()
+	s.UseLinks("b", []string{"192.0.2.12", "198.51.100.12"}, ":")
+	t.Setenv("DENIED", "root")
+	if _, err := s.Run(t.Context(), "b", ":"); !errors.Is(err, ErrNoLogin) || logins() != "root@name root@198.51.100.12" {
+		t.Errorf("%v after the logins %s", err, logins())
+	}
+}
+
+func TestAPenaltyOfSSHDLeadsToTheNextAddress(t *testing.T) {
+	fakeHost(t, "root", "")
+	s := Open(false)
+	defer s.Close()
+	s.UseLinks("b", []string{"eth1"}, ":")
+	for _, c := range []struct{ blocked, want string }{{"name", "eth1"}, {"eth1", "name"}} {
+		t.Setenv("BLOCKED", c.blocked)
+		if out, _, err := s.Exec(t.Context(), "b", "echo $HERE", Patience); err != nil || strings.TrimSpace(out) != c.want {
+			t.Errorf("%+v: %q, %v", c, out, err)
+		}
+	}
+	t.Setenv("BLOCKED", "name eth1")
+	if _, err := s.Run(t.Context(), "b", ":"); !errors.Is(err, ErrNoLogin) || !strings.Contains(err.Error(), "PerSourcePenalties") {
+		t.Errorf("with all addresses blocked: %v", err)
 	}
 }
 

@@ -31,7 +31,7 @@ const Patience = 2 * time.Minute
 // ErrCut is a connection that ended before the script did: it may have done its work, or not.
 var ErrCut = errors.New("the connection was lost")
 
-// ErrNoLogin means that a host answers, but that its key is unknown or it has refused all accounts.
+// ErrNoLogin means that a host answers, but that its key is unknown or it has refused the connection or all accounts.
 var ErrNoLogin = errors.New("the login has failed")
 
 type loginError struct{ error }
@@ -152,7 +152,7 @@ func (s *Shell) run(ctx context.Context, host, script string, limit time.Duratio
 		return a.parts, nil
 	}
 	err := trouble(ctx, host, a.err, a.stderr, len(a.parts) > 0)
-	if a.refusal == noHostKey || a.refusal == noLogin {
+	if a.refusal == noGreeting || a.refusal == noHostKey || a.refusal == noLogin {
 		err = loginError{err}
 	}
 	return a.parts, err
@@ -250,7 +250,10 @@ func trouble(ctx context.Context, host string, err error, said string, begun boo
 		return fmt.Errorf("%s: the ssh login failed; append this node's public key (ssh-keygen creates one) to ~/.ssh/authorized_keys of %s, from its console or from a host that can log in there", name, login(host))
 	case has("could not resolve", "name or service not known"):
 		return fmt.Errorf("%s: the host name cannot be resolved; add it to /etc/hosts or DNS", name)
-	case has("connect to host"):
+	case refusalIn(said) == noGreeting:
+		return fmt.Errorf("%s: sshd has not admitted the connection (%s); it does that for a while after failed logins (PerSourcePenalties), "+
+			"and when it is overloaded (MaxStartups); wait a minute, and repeat the command", name, last)
+	case refusalIn(said) == noConnection:
 		return fmt.Errorf("%s: ssh cannot connect (%s); check that the node is up and that sshd is running on it", name, last)
 	case last != "":
 		return fmt.Errorf("%s: %w (%s)", name, ErrCut, last)
