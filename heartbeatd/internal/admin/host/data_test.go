@@ -1,6 +1,7 @@
 package host
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
@@ -67,6 +69,25 @@ func TestZeroingDoesNotTrustADiscard(t *testing.T) {
 	}
 }
 
+func TestZeroingTakesLargeStepsOnlyWhileTheyAreCheap(t *testing.T) {
+	const size = 8 << 40
+	out := function(t, t.TempDir(), "data", `read_clock() { now=0; }; date() { echo 0; }; cmp() { :; }; blkdiscard() { echo "$2" "$4" discarded; }
+fallocate() { [ "$3" -lt $(((8 << 40) - (1 << 30))) ] && [ "$3" != $((255 << 28)) ] && echo "$3" "$5" punched; }`, fmt.Sprint("zero disk 0 ", int64(size)))
+	var next int64
+	steps := strings.Split(out, "\n")
+	for _, step := range steps[:len(steps)-3] {
+		var at, length int64
+		var how string
+		if _, err := fmt.Sscan(step, &at, &length, &how); err != nil || at != next || how == "discarded" && length > 256<<20 {
+			t.Fatalf("%q follows %d: %v", step, next, err)
+		}
+		next += length
+	}
+	if next != size || len(steps) > 200 {
+		t.Errorf("%d steps have zeroed %d bytes", len(steps), next)
+	}
+}
+
 func TestRetireAndReopen(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
@@ -84,16 +105,33 @@ func TestRetireAndReopen(t *testing.T) {
 	}
 }
 
-// The stand-in for wipefs sees nothing, as that of util-linux 2.40 does on a disk that drbdd has written.
+// diskTools take a file for a disk. wipefs sees nothing, as that of util-linux 2.40 does on a disk that drbdd has written.
+// dd cannot read directly, like that of uutils.
+const diskTools = `wipefs() { :; }; udevadm() { :; }; rm() { :; }; timeout() { shift; "$@"; }
+blockdev() { [ "$1" = --flushbufs ] || stat -c %s "$2"; }
+dd() { case $* in *iflag=direct* | if=bad*) echo "dd: I/O error" >&2; return 1 ;; esac; command dd "$@"; }`
+
+func TestOnlyABadDiskIsUnreadable(t *testing.T) {
+	dir := t.TempDir()
+	sh(t, dir, "truncate -s 1M good bad")
+	for disk, want := range map[string]string{"good": "", "bad": "dd: I/O error"} {
+		out := function(t, dir, "mirror", diskTools+"; drbdsetup() { :; }; drbdmeta() { :; }", "inspect 0 /dev/drbd0 "+disk+" "+disk+" internal")
+		if got := parseCopy(disks.Copy{}, out).ReadError; got != want {
+			t.Errorf("the %s disk has the error %q", disk, got)
+		}
+	}
+	if out := function(t, dir, "mirror", diskTools, "(wipe bad) 2>&1 || echo refused"); !strings.Contains(out, "I/O error") || !strings.HasSuffix(out, "refused\n") {
+		t.Errorf("a disk that cannot be read was taken for one without metadata: %s", out)
+	}
+}
+
 func TestMetadataIsFoundAndErasedWithoutWipefs(t *testing.T) {
 	dir, disk := t.TempDir(), make([]byte, 2*4096+512)
 	copy(disk[4096+59:], "x\x83\x74\x02\x6cy")
 	if err := os.WriteFile(filepath.Join(dir, "disk"), disk, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const stubs = `wipefs() { :; }; udevadm() { :; }; rm() { :; }; blockdev() { stat -c %s "$2"; }
-dd() { command dd $(echo "$@" | sed s/iflag=direct//); }`
-	function(t, dir, "standalone", stubs, "has_metadata disk; forget_mirror 0 disk; ! has_metadata disk")
+	function(t, dir, "standalone", diskTools, "has_metadata disk; forget_mirror 0 disk; ! has_metadata disk")
 	copy(disk[4096+60:], make([]byte, 4))
 	if data, _ := os.ReadFile(filepath.Join(dir, "disk")); string(data) != string(disk) {
 		t.Error("exactly the magic number must be erased")

@@ -124,7 +124,7 @@ func parseCopy(c disks.Copy, out string) disks.Copy {
 		case "exists":
 			parseState(&c, line)
 		case "unreadable":
-			c.Unreadable = true
+			c.ReadError = rest
 		case "mounted":
 			c.MountedOn = rest
 		case "disk-size":

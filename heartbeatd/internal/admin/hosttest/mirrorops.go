@@ -25,9 +25,9 @@ func (h *twin) InspectCopy(ctx context.Context, c disks.Copy) (disks.Copy, error
 }
 
 func (h *twin) inspect(c disks.Copy) disks.Copy {
-	c = disks.Copy{Node: c.Node, Resource: c.Resource, Volume: c.Volume, Unreadable: true}
+	c = disks.Copy{Node: c.Node, Resource: c.Resource, Volume: c.Volume, ReadError: "no such device"}
 	if d := h.Disks[c.Volume.Disk]; d != nil {
-		c.DiskSize, c.Unreadable = d.Size, false
+		c.DiskSize, c.ReadError = d.Size, ""
 		c.UUIDs, c.OutOfSync = h.uuids(c, d)
 	}
 	m := h.Mirrors[c.Resource]

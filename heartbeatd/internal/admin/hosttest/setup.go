@@ -5,15 +5,29 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
+	"sync"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/needs"
+	"example.org/classicha.git/internal/pace"
 )
 
 // This file implements host.Data and host.Setup.
 
+// ZeroTime is how long a disk takes to be zeroed.
+const ZeroTime = 100 * time.Millisecond
+
+// zeroing protects the world from the only requests that a verb makes at the same time.
+var zeroing sync.Mutex
+
+// Zero takes about ZeroTime. The nodes finish in the order of their names, so that a run can be repeated.
 func (h *twin) Zero(ctx context.Context, disk string, _, size int64) (int64, error) {
+	pace.Sleep(ctx, ZeroTime+time.Duration(slices.Index(sortedKeys(h.Nodes), h.Name))*time.Millisecond)
+	zeroing.Lock()
+	defer zeroing.Unlock()
 	return get(ctx, h, "Zero", func() (int64, error) {
 		d := h.Disks[disk]
 		if d == nil {

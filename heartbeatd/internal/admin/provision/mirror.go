@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	drbd "example.org/classicha.git/drbdd/config"
@@ -14,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
+	"example.org/classicha.git/internal/wording"
 )
 
 // This file creates a mirror.
@@ -27,18 +29,45 @@ func (c *Cluster) takeDown(ctx context.Context, h host.Host) error {
 	return h.TakeDownMirror(ctx, c.Job.Resource())
 }
 
-// erase zeroes that many bytes.
-func (c *Cluster) erase(ctx context.Context, n int, size int64) error {
+// wipe removes the signatures from the disk of a node.
+func (c *Cluster) wipe(ctx context.Context, n int) error {
 	h := c.on(n)
-	err := c.takeDown(ctx, h)
-	if err == nil {
-		err = h.WipeDisk(ctx, c.Job.Disk)
+	if err := c.takeDown(ctx, h); err != nil {
+		return err
 	}
-	for at, shown := int64(0), int64(0); at < size && err == nil; {
-		at, err = h.Zero(ctx, c.Job.Disk, at, size)
-		if percent := at * 100 / size; percent > shown && at < size {
+	return h.WipeDisk(ctx, c.Job.Disk)
+}
+
+// erase zeroes the disks of all nodes at the same time. A repetition begins again, because nothing shows that a disk has
+// stayed untouched meanwhile, and the mirror would never notice that its copies differ.
+func (c *Cluster) erase(ctx context.Context, s *storage.State, nodes []int) error {
+	for _, n := range nodes {
+		if err := c.wipe(ctx, n); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var running sync.WaitGroup
+	for _, n := range nodes {
+		running.Go(func() {
+			if err := c.zero(ctx, n, s.Facts[n].Disk.Size); err != nil {
+				cancel(err)
+			}
+		})
+	}
+	running.Wait()
+	return context.Cause(ctx)
+}
+
+func (c *Cluster) zero(ctx context.Context, n int, size int64) (err error) {
+	began := time.Now()
+	for at, shown := int64(0), int64(-1); at < size && err == nil; {
+		at, err = c.on(n).Zero(ctx, c.Job.Disk, at, size)
+		if percent := at * 100 / size; percent > shown && 0 < at && at < size {
 			shown = percent
-			c.Session.Printf("    %s: %d%% zeroed", c.Job.Nodes[n].Name, percent)
+			left := time.Duration(float64(time.Since(began)) * float64(size-at) / float64(at))
+			c.Session.Printf("    %s: %d%% zeroed, about %s left unless it is interrupted and must begin again", c.Job.Nodes[n].Name, percent, wording.Age(left))
 		}
 	}
 	return err

@@ -69,6 +69,8 @@ func (c *Cluster) Perform(ctx context.Context, s *storage.State, step storage.St
 		return c.record(s, step.Stage)
 	case storage.Start:
 		return c.start(ctx, s)
+	case storage.Erase:
+		return c.erase(ctx, s, step.Nodes)
 	}
 	for _, n := range step.Nodes {
 		if err := c.performOn(ctx, s, step.Kind, n); err != nil {
@@ -99,10 +101,8 @@ func (c *Cluster) performOn(ctx context.Context, s *storage.State, kind storage.
 	case storage.Check:
 		return c.Check()
 
-	case storage.Erase:
-		return c.erase(ctx, n, s.Facts[n].Disk.Size)
 	case storage.Wipe:
-		return c.erase(ctx, n, 0)
+		return c.wipe(ctx, n)
 	case storage.Release:
 		return c.release(ctx)
 	case storage.ForceSource:

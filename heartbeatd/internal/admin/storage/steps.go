@@ -58,7 +58,7 @@ var kindNames = map[Kind]string{
 // String names the step in messages. Its number would change from one run to the next.
 func (k Kind) String() string { return kindNames[k] }
 
-// Step is one action, which is carried out on its nodes in their order.
+// Step is one action, which is carried out on its nodes in their order. Only Erase runs on all of them at once.
 type Step struct {
 	Kind  Kind
 	Nodes []int  // indexes of Job.Nodes

@@ -348,7 +348,7 @@ func (c *call) requireNoTakeover(ctx context.Context, r *removal) error {
 		}
 		_, peer, err := m.Split(r.Keeper)
 		var disk storage.Disk
-		if err == nil && !peer.Unreadable {
+		if err == nil && peer.ReadError == "" {
 			disk, err = c.On(peer.Node).Disk(ctx, peer.Volume.Disk)
 		}
 		switch {

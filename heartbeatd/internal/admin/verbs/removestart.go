@@ -8,11 +8,13 @@ import (
 	"strings"
 	"time"
 
+	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/redact"
@@ -50,7 +52,7 @@ func (c *call) dissolveSteps(r *removal) (steps []run.Step) {
 				if err := h.TakeDownMirror(ctx, v.Resource); err != nil {
 					return err
 				}
-				if err := h.ForgetMirror(ctx, v.Minor, v.Disks[node]); err != nil {
+				if err := c.forgetMirror(ctx, node, v.Minor, v.Disks[node]); err != nil {
 					return err
 				}
 				if err := provision.RemoveScrub(ctx, c.Session, node, v.Resource); err != nil {
@@ -237,4 +239,18 @@ func loadedUnits(ctx context.Context, h host.Host, units []string) (loaded, runn
 		}
 	}
 	return loaded, running, err
+}
+
+// forgetMirror does not let a failed disk prevent the removal.
+func (c *call) forgetMirror(ctx context.Context, node string, minor int, disk string) error {
+	h := c.On(node)
+	own, err := h.InspectCopy(ctx, disks.Copy{Node: node, Volume: drbd.Volume{Minor: minor, Disk: disk, MetaDisk: drbd.MetaInternal}})
+	if err != nil {
+		return err
+	}
+	if own.ReadError != "" {
+		c.Printf("    Warning: %s on %s keeps its DRBD metadata, because it cannot be read (%s).", disk, node, own.ReadError)
+		disk = ""
+	}
+	return h.ForgetMirror(ctx, minor, disk)
 }

@@ -30,11 +30,19 @@ each() { for call; do eval "$call"; done; }
 
 same_file() { [ -n "$1" ] && [ "$(readlink -m "$1")" = "$(readlink -m "$2")" ]; }
 
+# read_block DISK NUMBER prints 4 KiB from the disk, and not from the page cache. The dd of uutils cannot use iflag=direct.
+read_block() { timeout 10 blockdev --flushbufs "$1" && timeout 10 dd if="$1" bs=4096 skip="$2" count=1 status=none; }
+
 # has_metadata DISK: looks for the magic number of DRBD's super block, and sets $block to its place. Since util-linux 2.40,
 # wipefs and blkid overlook a super block that has drbdd's additional fields.
 has_metadata() {
 	block=$(($(blockdev --getsize64 "$1") / 4096 - 1))
-	dd if="$1" bs=4096 skip="$block" count=1 iflag=direct 2>/dev/null | od -An -tx1 -j60 -N4 2>/dev/null | grep -q '83 74 02 6[bcd]'
+	[ "$block" -ge 0 ] || return 1
+	case $(read_block "$1" "$block" | od -An -tx1 -j60 -N4) in
+	*'83 74 02 6'[bcd]) ;;
+	'') fail "$1 cannot be read; see the kernel log" ;;
+	*) return 1 ;;
+	esac
 }
 
 # erase_signatures DISK OPTION...: wipefs comes first, because it fails if the disk is in use.

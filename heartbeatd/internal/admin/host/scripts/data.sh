@@ -1,17 +1,31 @@
 #!/bin/sh
 # shellcheck disable=SC2154 # common.sh sets the directories and the note.
 
+# read_clock sets $now to the uptime in hundredths of a second.
+read_clock() {
+	read -r now _ </proc/uptime
+	now=${now%.*}${now#*.}
+}
+
 # zero DISK OFFSET SIZE: works for a few seconds, and prints how far it has come. It tries the methods in the order of
 # their cost. On a block device, punching a hole succeeds only if the device guarantees zeroes. A discard guarantees
-# nothing, so the range is read back. Only the last method allocates space on a thin volume.
+# nothing, so the range is read back. Only the last method allocates space on a thin volume. The step grows while holes
+# are punched quickly.
 zero() {
-	at=$2 end=$(($(date +%s) + 10))
-	while [ "$at" -lt "$3" ] && [ "$(date +%s)" -lt "$end" ]; do
-		length=$(($3 - at > 268435456 ? 268435456 : $3 - at))
-		fallocate --punch-hole -o "$at" -l "$length" "$1" 2>/dev/null ||
+	least=268435456 most=68719476736
+	read_clock
+	at=$2 step=$least end=$((now + 1000))
+	while [ "$at" -lt "$3" ] && [ "$now" -lt "$end" ]; do
+		began=$now length=$(($3 - at > step ? step : $3 - at))
+		if fallocate --punch-hole -o "$at" -l "$length" "$1" 2>/dev/null; then
+			step=$((step < most ? step * 2 : most))
+		else
+			step=$least length=$((length > least ? least : length))
 			{ blkdiscard -o "$at" -l "$length" "$1" 2>/dev/null && cmp -s -i "$at:0" -n "$length" "$1" /dev/zero; } ||
-			blkdiscard --zeroout -o "$at" -l "$length" "$1" >&2
-		at=$((at + length))
+				blkdiscard --zeroout -o "$at" -l "$length" "$1" >&2
+		fi
+		read_clock
+		at=$((at + length)) step=$((now - began < 100 ? step : least))
 	done
 	sync -d "$1"
 	printf '\n%s\n' "$at"

@@ -31,7 +31,7 @@ inspect() {
 	state
 	echo "mounted $(first_mount TARGET "$2")"
 	echo "disk-size $(blockdev --getsize64 "$3")"
-	timeout 10 dd if="$3" of=/dev/null bs=4096 count=1 iflag=direct || echo unreadable
+	why=$(read_block "$3" 0 2>&1 >/dev/null) || echo "unreadable ${why:-it does not answer}"
 	echo "uuids $(drbdsetup get-gi "$1" | only_uuids || timeout 10 drbdmeta "$1" v08 "$4" "$5" get-gi | only_uuids)"
 }
 

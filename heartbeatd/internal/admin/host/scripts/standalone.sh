@@ -1,9 +1,9 @@
 #!/bin/sh
 # shellcheck disable=SC2154 # The caller sets $hadir.
 
-# forget_mirror MINOR DISK
+# forget_mirror MINOR DISK: an empty DISK is one that cannot be read.
 forget_mirror() {
-	if has_metadata "$2"; then
+	if [ -n "$2" ] && has_metadata "$2"; then
 		erase_signatures "$2" --types drbd
 		udevadm settle --timeout=10 2>/dev/null || :
 	fi

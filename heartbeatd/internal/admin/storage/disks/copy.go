@@ -26,8 +26,8 @@ type Copy struct {
 
 	Size, OutOfSync int64 // in bytes
 	DiskSize        int64
-	Unreadable      bool
-	SplitByRevert   bool // drbdd has found a split brain with a reverted disk, which the UUIDs need not show.
+	ReadError       string // It is empty if the disk can be read.
+	SplitByRevert   bool   // drbdd has found a split brain with a reverted disk, which the UUIDs need not show.
 	MountedOn       string
 	UUIDs           *metadata.UUIDs // This is nil if the disk has no readable metadata.
 }

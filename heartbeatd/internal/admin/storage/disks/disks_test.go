@@ -72,7 +72,7 @@ func TestRebuild(t *testing.T) {
 		"bad source":            {overwrite: "/dev/sdb", change: func(s, _ *Copy, _ *storage.Disk) { s.State = "Outdated" }, want: "refused.*last good copy"},
 		"split brain":           {uuids: divergedData, overwrite: "/dev/sdb", change: func(_, c *Copy, _ *storage.Disk) { c.State = "UpToDate" }, want: "refused.*hb disk discard"},
 		"mounted":               {overwrite: "/dev/sdb", change: func(_, _ *Copy, d *storage.Disk) { d.Users = []string{"mounted"} }, want: "refused.*in use"},
-		"still broken":          {change: func(_, c *Copy, _ *storage.Disk) { c.Unreadable = true }, want: "refused.*cannot be read"},
+		"still broken":          {change: func(_, c *Copy, _ *storage.Disk) { c.ReadError = "I/O error" }, want: "refused.*cannot be read .I/O error"},
 		"one block too small":   {change: func(_, c *Copy, _ *storage.Disk) { c.DiskSize -= 4096 }, want: "refused.*too small"},
 		"old external metadata": {uuids: pair()[1].UUIDs, change: func(_, c *Copy, _ *storage.Disk) { c.Volume.MetaDisk = "/dev/sdc" }, want: "refused.*external"},
 		"large log":             {change: largeDisks(storage.LargeRing), want: "b> .*log=1099511627776"},

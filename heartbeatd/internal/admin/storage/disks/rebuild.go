@@ -30,8 +30,8 @@ func Rebuild(target, source Copy, disk storage.Disk, overwrite []string) ([]Step
 		return nil, nil
 	case disk.Size == 0:
 		return nil, fmt.Errorf("%s is not a block device; attach the disk, or give its name with --disk (see lsblk)", where)
-	case target.Unreadable:
-		return nil, fmt.Errorf("%s cannot be read; exchange the disk first, or name another one with --disk", where)
+	case target.ReadError != "":
+		return nil, fmt.Errorf("%s cannot be read (%s); exchange the disk first, or name another one with --disk", where, target.ReadError)
 	case len(disk.Users) > 0:
 		return nil, fmt.Errorf("%s is in use: %s; release it, or choose another disk with --disk", where, strings.Join(disk.Users, ", "))
 	case target.capacity(metadata.DefaultRing) < source.Size:
