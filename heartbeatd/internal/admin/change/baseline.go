@@ -200,8 +200,8 @@ func (c *Change) confirmedByPeers(ctx context.Context, paths []string) ([]string
 	return paths, nil
 }
 
-// changedOnPeer returns a refusal if the copy would take back what was done on a peer. If the baseline does not decide that,
-// the later change counts.
+// changedOnPeer returns a refusal if the copy would take back what was done on a peer. The later change counts only if
+// the baseline does not decide that, because a chown changes the time of a file, and anything in a directory that of a removal.
 func (c *Change) changedOnPeer() error {
 	unchanged := c.saving.baseline.unchanged()
 	for _, n := range c.nodes {
@@ -210,7 +210,11 @@ func (c *Change) changedOnPeer() error {
 			continue
 		}
 		for _, d := range p.Differences {
-			if !slices.Contains(c.servicePaths(), d.Path) || (c.behind(n) || !unchanged(d.Path, d.Ours)) && !slices.Contains(p.Newer, d.Path) {
+			isNew := d.Theirs == nil && c.saving.baseline.Digests[manifest.Printable(d.Path)] == ""
+			if isNew || unchanged(d.Path, d.Theirs) || !slices.Contains(c.servicePaths(), d.Path) {
+				continue
+			}
+			if (c.behind(n) || !unchanged(d.Path, d.Ours)) && !slices.Contains(p.Newer, d.Path) {
 				continue
 			}
 			what := "is newer"

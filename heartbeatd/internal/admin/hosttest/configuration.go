@@ -130,7 +130,7 @@ func (h *twin) ScanServices(ctx context.Context, conf *config.Config) (*host.Sca
 
 func (h *twin) CompareServices(ctx context.Context, scan *host.Scan) (*host.Services, error) {
 	return get(ctx, h, "CompareServices", func() (*host.Services, error) {
-		s := &host.Services{}
+		s := &host.Services{Newer: h.Touched}
 		for _, d := range manifest.Compare(scan.Manifest, h.scan(scan.Conf)) {
 			if slices.Contains(h.node.Packaged, d.Path) {
 				s.Skipped = append(s.Skipped, host.Item{Path: d.Path, Text: "belongs to a package", Remedy: "install the same version"})

@@ -41,6 +41,8 @@ type Node struct {
 	Gateways    []netip.Addr
 	CheckFails  []host.Finding
 	CannotStart map[string]string // This is the result of Obstacles.
+	Troubles    []cluster.Trouble // heartbeat reports these besides what the world shows.
+	Touched     []string          // The clocks say that these files were changed later here than on the peer.
 	Fenced      bool              // The cluster has fenced it.
 	Maintenance bool              // heartbeat starts and stops nothing, and defers the edits of a reload.
 	Alerts      []cluster.Alert   // A verb has sent these.

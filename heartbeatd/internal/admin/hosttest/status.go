@@ -110,7 +110,7 @@ func (w *World) mirrorView(n *Node, m *Mirror) cluster.MirrorView {
 // showNotes adds what each node reports about the verbs.
 func (w *World) showNotes(v *cluster.View) {
 	for _, n := range w.members() {
-		for _, t := range n.Daemon.noted {
+		for _, t := range slices.Concat(n.Daemon.noted, n.Troubles) {
 			t.Node = n.Name
 			v.Troubles, v.Warnings = append(v.Troubles, t), append(v.Warnings, t.Text)
 		}

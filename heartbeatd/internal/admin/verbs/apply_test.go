@@ -289,6 +289,23 @@ func TestApplyRefusesWhatItCanKnow(t *testing.T) {
 	}
 }
 
+// The script of a package runs chown on the peer, which changes the times of files and directories.
+func TestTheBaselineOutranksTheTimesOfFiles(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		w.Nodes["b"].Touched = []string{"/etc/web/new", "/etc/web/access"}
+		for _, file := range w.Nodes["b"].Touched {
+			rewrite(w, "a", file, "", "edited\n")
+		}
+		hb(t, w, "a", "apply -y")
+		for _, file := range w.Nodes["b"].Touched {
+			wantText(t, w, "ab", file, "edited", true)
+		}
+		rewrite(w, "a", "/etc/web/new", "", "again\n")
+		delete(w.Nodes["b"].Files, "/etc/web/new")
+		refused(t, w, "a", "apply -y", "/etc/web/new was removed on b")
+	})
+}
+
 func TestUndoDiscardsAnEditOfAService(t *testing.T) {
 	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
 		before := w.State()
