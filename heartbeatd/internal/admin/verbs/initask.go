@@ -197,10 +197,10 @@ func (i *initializing) askDevices(ctx context.Context, a *setup.Answers) error {
 }
 
 // askPasswords asks for the passwords that the fence devices lack, so that they need not be on the command line.
-func (i *initializing) askPasswords(ctx context.Context, a *setup.Answers) error {
-	for n := 0; i.Interactive() && !i.Yes && n < len(a.Devices); n++ {
+func (c *call) askPasswords(ctx context.Context, a *setup.Answers) error {
+	for n := 0; c.Interactive() && !c.Yes && n < len(a.Devices); n++ {
 		for d := &a.Devices[n]; d.LacksPassword(); {
-			password, ok := i.AskSecret(ctx, fmt.Sprintf("Password of the fence device for %s (not shown) [Enter for none]: ", cmp.Or(d.Node, "all nodes")))
+			password, ok := c.AskSecret(ctx, fmt.Sprintf("Password of the fence device for %s (not shown) [Enter for none]: ", cmp.Or(d.Node, "all nodes")))
 			if !ok {
 				return errEnded
 			}
@@ -208,7 +208,7 @@ func (i *initializing) askPasswords(ctx context.Context, a *setup.Answers) error
 				break
 			}
 			if err := d.SetPassword(password); err != nil {
-				i.Printf("%v", err)
+				c.Printf("%v", err)
 			}
 		}
 	}

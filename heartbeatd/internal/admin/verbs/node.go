@@ -37,10 +37,11 @@ The verb checks that HOST has what the units need, and that its programs accept 
 The groups keep running. Afterwards the nodes can log in to each other. Any data that the services had on HOST stays there, marked as stale.
 
 When you add the second server, give --fence once for each node, or run "hb witness" afterwards. --fence replaces all devices that fence that node.
+On a terminal and without -y, the verb asks for a password that is missing.
 
     hb node add serv-b \
-      --fence=serv-a=fence_ipmilan:ip=203.0.113.11,username=U,password=P \
-      --fence=serv-b=fence_ipmilan:ip=203.0.113.12,username=U,password=P`,
+      --fence=serv-a=fence_ipmilan:ip=203.0.113.11,username=U,lanplus=1 \
+      --fence=serv-b=fence_ipmilan:ip=203.0.113.12,username=U,lanplus=1`,
 	Options: append(getopt.Table{
 		{Name: "replication", Value: "ADDRESS", Help: "the address of HOST for DRBD (default: that in\ndrbd.conf, or that in the peer's network)"},
 		{Name: "gateway", Value: "ADDRESS", Help: "with the second server, the router that the active\nnode must reach, or none (default: as for hb init)"},

@@ -2,12 +2,14 @@ package verbs
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
@@ -18,6 +20,35 @@ import (
 
 func TestNodeAdd(t *testing.T) {
 	scenario{world: after(servers, initA+initDB), node: "a", line: "node add b -y" + initFences, state: withoutRandom, check: paired}.explore(t)
+}
+
+func TestNodeAddAsksForThePasswordOfABMC(t *testing.T) {
+	inBubble(t, replacedStandby, func(t *testing.T, w *hosttest.World) {
+		var out strings.Builder
+		err := w.Run("a", hosttest.Fault{}, func(ctx context.Context, network host.Network) error {
+			p := Program{Dir: hosttest.Dir, Network: network, Terminal: true, In: strings.NewReader("hunter2\ny\n"), Out: &out, Err: &out}
+			return p.run(ctx, nodeAddVerb, []string{"b", "--fence=b=fence_ipmilan:ip=203.0.113.14,username=admin"})
+		})
+		if err != nil || strings.Contains(out.String(), "hunter2") {
+			t.Fatalf("%v\n%s", err, &out)
+		}
+		wantText(t, w, "ab", haCF, "password=hunter2", true)
+	})
+}
+
+func TestBothDisksAreErasedAtTheSameTime(t *testing.T) {
+	inBubble(t, servers, func(t *testing.T, w *hosttest.World) {
+		var ended []time.Time
+		w.After = func(request string) {
+			if strings.HasSuffix(request, ".Zero") {
+				ended = append(ended, time.Now())
+			}
+		}
+		hb(t, w, "a", initA+" --node=b=192.0.2.12 --replication=b=198.51.100.12"+initDB+initFences)
+		if len(ended) != 2 || ended[1].Sub(ended[0]) >= hosttest.ZeroTime {
+			t.Errorf("by the simulated clock, the disks were zeroed at %v", ended)
+		}
+	})
 }
 
 func replacedStandby(t *testing.T) *hosttest.World {

@@ -83,6 +83,9 @@ func (c *call) withFencing(ctx context.Context, set files.Set) (files.Set, error
 			return nil, usageError("--fence: %v", err)
 		}
 	}
+	if err := c.askPasswords(ctx, &a); err != nil {
+		return nil, err
+	}
 	next, err := withDevices(set, c.Env(), nodes, a.Devices)
 	if err != nil {
 		return nil, err
