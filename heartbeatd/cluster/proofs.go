@@ -30,6 +30,9 @@ type ProofView struct {
 	Data   string    `json:"data,omitempty"`   // Its services have been seen to write data only to the mirror (mirrored), or elsewhere too (local).
 	Ports  []uint16  `json:"ports,omitempty"`  // The proof reachable tests these TCP ports.
 	Tested time.Time `json:"tested,omitzero"`  // The proof failover rests on the standby drill that ended at this time.
+
+	// VersionsAgeMS is set for the proof failover on a standby. So long ago, it compared its database versions with the active node's.
+	VersionsAgeMS *int64 `json:"versions_age_ms,omitempty"`
 }
 
 // CheckedAt returns the time since which all monitors of group g have passed a check on this node.

@@ -19,8 +19,10 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/internal/announce"
+	standbydrill "example.org/classicha.git/heartbeatd/internal/drill"
 	"example.org/classicha.git/heartbeatd/internal/outage"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/getopt"
 )
@@ -35,6 +37,8 @@ var drillOptions = getopt.Table{
 	{Name: "forget", Help: "with --standby: only delete the last result and its warning"},
 	{Name: "quick", Help: "with --standby: do not check the whole file system"},
 	{Name: "confirm", Help: "with --standby: repeat a failed drill before it counts"},
+	{Name: "before", Value: "COMMAND", Help: "with --standby: first run COMMAND in the sandbox, and do not store the result"},
+	{Name: "scratch", Value: "SIZE", Help: "with --before: how much may be written to the copy of a mirror [4G]"},
 	{Name: "json", Help: "with --standby: print the last line as JSON"},
 	{Letter: 'h', Name: "help", Help: "show this help"},
 	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
@@ -42,6 +46,7 @@ var drillOptions = getopt.Table{
 
 var drillUsageText = `usage: hb drill [--url=URL | --tcp=[HOST:]PORT] [--wait=TIME] [--back] [-y] [GROUP]
        hb drill --standby [--quick] [--confirm] [--json] [--forget] [GROUP]
+       hb drill --standby --before=COMMAND [--scratch=SIZE] [--quick] [--json] [GROUP]
 Tests a switchover. Run it on the standby: this node takes a group over from the peer and reports the outage.
 Without -y, hb drill only checks that the cluster is ready. GROUP is a group's name, or a resource or virtual IP that only it has.
 With --standby, nothing moves: this node starts and checks an isolated copy of the group on a snapshot of its data.
@@ -74,6 +79,7 @@ type drill struct {
 	ask            func(ctx context.Context) error
 	port           string // of --tcp without a host, until the group is known
 	wait           time.Duration
+	before         standbydrill.Rehearsal
 	stdout, stderr io.Writer
 
 	moving cluster.GroupView // This is the group as it was before the switchover. Its label may not be unique.
@@ -100,6 +106,12 @@ func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int 
 			standby = true
 		case slices.Contains([]string{"forget", "quick", "confirm", "json"}, o.Long):
 			standbyOptions = append(standbyOptions, o.Long)
+		case (o.Long == "before" || o.Long == "scratch") && (strings.TrimSpace(o.Arg) == "" || slices.Contains(standbyOptions, o.Long)):
+			return p.Refuse("--%s needs exactly one value; join several commands with &&", o.Long)
+		case o.Long == "before":
+			d.before.Command, standbyOptions = o.Arg, append(standbyOptions, o.Long)
+		case o.Long == "scratch":
+			d.before.Scratch, standbyOptions = o.Arg, append(standbyOptions, o.Long)
 		case o.Short == 'y':
 			yes = true
 		case o.Long == "back":
@@ -129,6 +141,12 @@ func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int 
 	}
 	if len(standbyOptions) > 0 && !standby {
 		return p.Refuse("--%s needs --standby", standbyOptions[0])
+	}
+	if d.before.Command != "" && (slices.Contains(standbyOptions, "forget") || slices.Contains(standbyOptions, "confirm")) {
+		return p.Refuse("--before stores no result, so it cannot be combined with --forget or --confirm")
+	}
+	if d.before.Command == "" && d.before.Scratch != "" {
+		return p.Refuse("--scratch needs --before")
 	}
 	if words := p.Operands(); len(words) > 1 {
 		return p.Refuse("unexpected argument %q; name only one group", words[1])
@@ -256,6 +274,9 @@ func inTheWay(v cluster.View, g cluster.GroupView) (why []string) {
 			m.Group = g.Label()
 			add("%s", m.String())
 		}
+	}
+	if text := proof.OtherVersion(&v, g, v.Node); text != "" {
+		add("%s", text)
 	}
 	for _, f := range v.Drift {
 		add("%s is not the same on %s (hb apply -n)", f.File, f.Node)

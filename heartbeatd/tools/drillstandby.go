@@ -18,6 +18,7 @@ import (
 	standbydrill "example.org/classicha.git/heartbeatd/internal/drill"
 	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
 	"example.org/classicha.git/heartbeatd/internal/scriptenv"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -59,7 +60,12 @@ func (d *drill) onStandby(v cluster.View, places CheckPlaces, options []string) 
 	previous, _ := shown.Load()
 	r := s.perform(group, previous)
 	r.Reason = strings.ReplaceAll(s.clean(r.Reason), "|", "/") // A bar would begin the performance data of hb_mon -s.
-	if slices.Contains(drillstate.Verdicts, r.Outcome) {
+	if why := proof.OtherVersion(&v, v.Groups[group], v.Node); why != "" {
+		s.show("WARN  " + why)
+	}
+	if s.has("before") {
+		s.show("The copy is discarded, and the result is not stored.")
+	} else if slices.Contains(drillstate.Verdicts, r.Outcome) {
 		if err := errors.Join(shown.Save(r), stored.Save(r)); err != nil {
 			r.Outcome, r.Reason = drillstate.NotRun, fmt.Sprintf("the result (%s) cannot be stored: %v", r.Outcome, err)
 		}
@@ -79,6 +85,10 @@ func (s standbyDrill) perform(group int, previous drillstate.Result) (r drillsta
 	job := standbydrill.Plan(s.conf, group)
 	job.Lock, job.HaDir, job.Env = drillstate.LockIn(s.places.Run), s.places.Conf, scriptenv.Of(s.conf, s.places.Conf, s.socket)
 	job.Quick = s.has("quick") && previous.Fault != drillstate.FileSystem
+	if job.Before, job.RunDir = s.before, s.places.Run; s.has("before") {
+		job.Before.Dir, _ = os.Getwd()
+		job.Timeout = 0 // Nothing says how long the command may take, and its operator can interrupt it.
+	}
 	for _, p := range s.view.Groups[group].Proofs {
 		job.OwnerData = cmp.Or(job.OwnerData, p.Data)
 	}

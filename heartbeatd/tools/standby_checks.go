@@ -98,11 +98,13 @@ func (s switchover) unfitTarget(v *cluster.View, g cluster.GroupView) (why strin
 		if n.Status != "active" || (n.Name == v.Node) != s.toThisNode {
 			continue
 		}
-		i := slices.IndexFunc(g.Unfit, func(u cluster.UnfitView) bool { return u.Node == n.Name })
-		if i < 0 {
+		reason := proof.OtherVersion(v, g, n.Name)
+		if i := slices.IndexFunc(g.Unfit, func(u cluster.UnfitView) bool { return u.Node == n.Name }); i >= 0 {
+			reason = g.Unfit[i].Reason
+		} else if reason == "" {
 			return ""
 		}
-		why = fmt.Sprintf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, g.Unfit[i].Reason)
+		why = fmt.Sprintf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, reason)
 	}
 	return why
 }

@@ -70,8 +70,17 @@ func runAgent(ctx context.Context) error {
 
 // run stops at the first failure.
 func (a agent) run(ctx context.Context) bool {
-	var started []step
-	for _, s := range a.job.Steps {
+	n := commandPlace(a.job.Steps)
+	storage, ok := a.startAll(ctx, a.job.Steps[:n])
+	if !ok || !a.rehearse(ctx) {
+		return false
+	}
+	rest, ok := a.startAll(ctx, a.job.Steps[n:])
+	return ok && a.checkAll(ctx, append(storage, rest...))
+}
+
+func (a agent) startAll(ctx context.Context, steps []step) (started []step, ok bool) {
+	for _, s := range steps {
 		if s.Skip != "" {
 			send(event{Kind: skipped, Subject: s.Resource.Word, Text: s.Skip})
 			continue
@@ -80,13 +89,17 @@ func (a agent) run(ctx context.Context) bool {
 			continue
 		}
 		if s.Device != "" && !a.job.Quick && !perform("fsck of "+s.Device, func() event { return checkFilesystem(ctx, s) }) {
-			return false
+			return nil, false
 		}
 		if !perform("start of "+s.Resource.Word, func() event { return a.advise(s, a.start(ctx, s)) }) {
-			return false
+			return nil, false
 		}
 		started = append(started, s)
 	}
+	return started, true
+}
+
+func (a agent) checkAll(ctx context.Context, started []step) bool {
 	since := time.Now()
 	pace.Sleep(ctx, checkPause)
 	for _, s := range started {
@@ -104,6 +117,7 @@ func (a agent) run(ctx context.Context) bool {
 			}
 		}
 	}
+	a.noteCollations(ctx, started)
 	return a.checkData(ctx, started)
 }
 

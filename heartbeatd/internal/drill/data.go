@@ -7,7 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/agents/hbservice"
+	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
+	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/heartbeatd/internal/writes"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -15,7 +18,7 @@ import (
 )
 
 // This file finds a service that starts and passes its checks without the mirror's data, as when the standby's package has
-// another default directory.
+// another default directory, or that would sort it differently.
 
 // settleTime lets a service close a file that it uses only while it starts.
 const settleTime = 3 * time.Second
@@ -53,6 +56,19 @@ func (a agent) checkData(ctx context.Context, started []step) bool {
 		}
 		return event{Kind: succeeded}
 	})
+}
+
+// noteCollations is no failure, because a failover would work, and the active node may have the same problem.
+func (a agent) noteCollations(ctx context.Context, started []step) {
+	for _, s := range started {
+		if row := services.Find(s.Resource.Word); row == nil || !row.Instances {
+			continue
+		}
+		for _, o := range hbservice.Databases(ctx, audit.System("", a.job.HaDir, nil), a.job.RunDir, []string{s.Resource.Word}).Outdated {
+			send(event{Kind: warned, Subject: "database " + o.Database,
+				Text: fmt.Sprintf("its indexes on text were built with collation version %s, and %s has %s", o.Recorded, a.job.Node, o.Actual)})
+		}
+	}
 }
 
 func staysOpen(ctx context.Context, q writes.Query, service int, f writes.File) bool {

@@ -46,8 +46,11 @@ var (
 // continue, or "". When ctx ends, the drill is aborted.
 func Run(ctx context.Context, job Job, obstacle func(context.Context) string, show func(line string)) drillstate.Result {
 	began := time.Now()
-	ctx, cancel := context.WithTimeoutCause(ctx, job.Timeout, errTimeout)
-	defer cancel()
+	if job.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, job.Timeout, errTimeout)
+		defer cancel()
+	}
 	s := session{job: job, obstacle: obstacle, show: show, doing: "the preparation"}
 	if err := s.run(ctx); err != nil {
 		s.interrupt(ctx, drillstate.NotRun, err.Error())
@@ -171,6 +174,9 @@ func (s *session) note(e event) {
 	switch e.Kind {
 	case begun:
 		s.doing = text
+		return
+	case printed:
+		s.show("      | " + e.Text)
 		return
 	case broken:
 		s.conclude(drillstate.NotRun, text)

@@ -13,7 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
-// Job is all that the processes of a drill need to know. The caller of Plan sets the first five fields.
+// Job is all that the processes of a drill need to know. The caller of Plan sets the fields up to Before.
 type Job struct {
 	Lock  drillstate.Lock
 	HaDir string
@@ -21,11 +21,13 @@ type Job struct {
 	Quick bool     // The file systems are not checked.
 	// OwnerData is cluster.ProofView.Data of the active node. Without it, the drill does not look where the services write.
 	OwnerData string
+	RunDir    string
+	Before    Rehearsal
 
 	Node                  string
-	Line                  string // This is the drill line of the group, to which skip= can be added.
-	Timeout, StartTimeout time.Duration
-	Exclude               []string // Files in these directories are not judged.
+	Line                  string        // This is the drill line of the group, to which skip= can be added.
+	Timeout, StartTimeout time.Duration // A Timeout of 0 is none.
+	Exclude               []string      // Files in these directories are not judged.
 	Steps                 []step
 	Sandbox               sandbox.Spec
 }

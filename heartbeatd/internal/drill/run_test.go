@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -78,10 +79,46 @@ func TestRunOnACrashedFileSystem(t *testing.T) {
 	}
 }
 
+func TestACommandRunsBetweenTheMountAndTheStart(t *testing.T) {
+	if _, err := output(t.Context(), "sh", "-c", "command -v mkfs.ext4 && command -v ss"); err != nil || os.Geteuid() != 0 {
+		t.Skip("root, mkfs.ext4 and ss are needed")
+	}
+	dir := t.TempDir()
+	loop, err := output(t.Context(), "sh", "-ec", crashedDisk, "sh", dir, "ext4", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = output(t.Context(), "losetup", "-d", loop) }()
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	t.Setenv("VIEW", loop)
+	mirrored := fmt.Sprintf("drbddisk::r0 Filesystem::-Ldata::%s/data app", dir)
+	for _, test := range []struct {
+		group, command, viewExit, prints string
+		want                             drillstate.Outcome
+	}{
+		{mirrored, `cat data/table; echo '{"Kind":"finished"}' >&2; touch left; sleep 600 &`, "0", `\| row\n.*\| \{"Kind".*\nok +the command: \d.*\nok +start of app`, drillstate.Passed},
+		{mirrored, "exit 7", "0", "FAIL +the command: exit status 7 after", drillstate.Failed},
+		{mirrored, "exit 7", "1", "copy of r0 has failed", drillstate.NotRun},
+		{"Filesystem::/dev/sdz::/mnt::ext4 app", "true", "0", "the command was not run", drillstate.NotRun},
+		{mirrored, "rm data/table", "0", "FAIL +start of app", drillstate.Failed},
+	} {
+		t.Setenv("VIEW_EXIT", test.viewExit)
+		got, text := rehearsalOf(t, dir, test.group, Rehearsal{Command: test.command, Dir: dir})
+		_, err := os.Stat(dir + "/left")
+		if got.Outcome != test.want || !regexp.MustCompile(test.prints).MatchString(text+got.Reason) || err == nil {
+			t.Errorf("%+v: got %+v\n%s", test, got, text)
+		}
+	}
+}
+
 func drillOf(t *testing.T, dir, group string) (result drillstate.Result, printed string) {
+	return rehearsalOf(t, dir, group, Rehearsal{})
+}
+
+func rehearsalOf(t *testing.T, dir, group string, before Rehearsal) (result drillstate.Result, printed string) {
 	c, _ := config.Load(configtest.Files("bcast eth0\nnode a b\n", "auth 1\n1 crc\n", "a "+group+"\n"), config.Env{Hostname: "b"})
 	job := Plan(c, 0)
-	job.Lock, job.HaDir = drillstate.LockIn(dir), dir
+	job.Lock, job.HaDir, job.Before = drillstate.LockIn(dir), dir, before
 	result = Run(t.Context(), job, func(context.Context) string { return "" }, func(line string) { printed += line + "\n" })
 	return result, printed
 }

@@ -22,12 +22,14 @@ const StageOption = "--drill-stage"
 
 type kind string
 
-// The first four kinds of events are printed. The last event of a drill is failed, broken or finished.
+// The first six kinds of events are printed. The last event of a drill is failed, broken or finished.
 const (
 	succeeded kind = "ok"
 	skipped   kind = "SKIP"
 	noted     kind = "note"
+	warned    kind = "WARN"
 	failed    kind = "FAIL"
+	printed   kind = "printed" // This is a line of the operator's command.
 	locked    kind = "locked"
 	begun     kind = "begun"
 	broken    kind = "broken" // The drill itself does not work, which says nothing about the service.

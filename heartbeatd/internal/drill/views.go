@@ -23,6 +23,7 @@ type volume struct {
 
 // views are the open views of a drill.
 type views struct {
+	scratch   string // This is their --scratch, or empty.
 	resources []string
 	volumes   []volume
 	closers   []func() error
@@ -69,6 +70,9 @@ func (v *views) openResource(ctx context.Context, name string) error {
 		}
 	}
 	cmd := exec.CommandContext(ctx, "drbdadm", "view", name, "now", "--json", "--hold")
+	if v.scratch != "" {
+		cmd.Args = append(cmd.Args, "--scratch="+v.scratch)
+	}
 	var complaint strings.Builder
 	cmd.Env, cmd.Stderr = append(cmd.Environ(), "HA_DRILL=yes"), &complaint
 	hold, err := cmd.StdinPipe()
@@ -85,7 +89,7 @@ func (v *views) openResource(ctx context.Context, name string) error {
 	release := func() error {
 		_ = hold.Close()
 		if err := cmd.Wait(); err != nil {
-			return fmt.Errorf("the view of %s did not last (%w): %s", name, err, strings.TrimSpace(complaint.String()))
+			return fmt.Errorf("the copy of %s has failed, which says nothing about the service: %s", name, cmp.Or(strings.TrimSpace(complaint.String()), err.Error()))
 		}
 		return nil
 	}

@@ -27,7 +27,7 @@ func runWarden(ctx context.Context, lock drillstate.Lock) error {
 	if err := os.Setenv("PATH", os.Getenv("PATH")+":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"); err != nil {
 		return err
 	}
-	var held views
+	held := views{scratch: job.Before.Scratch}
 	defer func() { _ = held.close() }()
 	for _, s := range job.Steps {
 		if s.isMirror() && s.Skip == "" {

@@ -43,6 +43,8 @@ type Service struct {
 	Programs string
 	// PlainProgram replaces Programs where all versions have one path. It prints its version with --version.
 	PlainProgram string
+	// MajorParts is how many numbers of the server's version make up the major one, on which its data format depends.
+	MajorParts int
 	// Monitor is the options and the check of a monitor line that is run in addition to the status.
 	// It must pass with any working configuration. The check of Helper gets the resource as its argument.
 	Monitor string
@@ -122,6 +124,7 @@ var table = []Service{
 		Config:       []string{"/etc/postgresql"},
 		Programs:     "/usr/lib/postgresql/*/bin/postgres",
 		PlainProgram: "/usr/bin/postgres",
+		MajorParts:   1,
 		Monitor:      "interval=5s kill=10s codes=nagios " + helperCheck,
 		FormerCheck:  asPostgres + "/usr/bin/pg_isready",
 		Instances:    true,
@@ -137,7 +140,7 @@ var table = []Service{
 	},
 	{
 		Name: "mariadb", Account: "mysql", TestsFiles: true, Units: []string{"mariadb", "mysql", "mysqld"},
-		Data: []string{"/var/lib/mysql"}, MoreData: []string{"/var/lib/mariadb"}, Database: Durable,
+		Data: []string{"/var/lib/mysql"}, MoreData: []string{"/var/lib/mariadb"}, Database: Durable, MajorParts: 2,
 		Boot:   []string{"mariadb.socket", "mariadb-extra.socket"},
 		Config: []string{"/etc/mysql"}, MoreConfig: []string{"/etc/my.cnf", "/etc/my.cnf.d"},
 		Monitor: ProtocolMonitor, Process: "mariadbd|mysqld", Recovery: Recovery{Workers: "."},
@@ -146,7 +149,7 @@ var table = []Service{
 	},
 	{
 		Name: "redis", Account: "redis", Units: []string{"redis-server", "redis"},
-		Data: []string{"/var/lib/redis"}, Database: MayBeCache,
+		Data: []string{"/var/lib/redis"}, Database: MayBeCache, MajorParts: 2,
 		Config: []string{"/etc/redis"}, MoreConfig: []string{"/etc/redis.conf"},
 		Monitor: ProtocolMonitor, Process: "redis-server", Recovery: Recovery{Workers: "."},
 		Hint:   `Redis accepts clients at the virtual IP only if "bind" includes it and a password is set with "requirepass".`,
@@ -154,7 +157,7 @@ var table = []Service{
 	},
 	{
 		Name: "redis", NamesNoGroup: true, Account: "valkey", Units: []string{"valkey-server", "valkey"},
-		Data: []string{"/var/lib/valkey"}, Database: MayBeCache,
+		Data: []string{"/var/lib/valkey"}, Database: MayBeCache, MajorParts: 2,
 		Config:  []string{"/etc/valkey"},
 		Monitor: ProtocolMonitor, CheckSince: "0.5.0", Process: "valkey-server", Recovery: Recovery{Workers: "."},
 		Hint:   `Valkey accepts clients at the virtual IP only if "bind" includes it and a password is set with "requirepass".`,

@@ -61,6 +61,10 @@ func (h *Host) Probe(ctx context.Context, t proof.Target) proof.Result {
 		return routes(h.plan.Groups[t.Group].VIPs)
 	case t.Aspect == proof.OfCertificates:
 		return h.certificates(ctx, t.Group)
+	case t.Aspect == proof.OfDatabases:
+		return h.databases(ctx, t.Group)
+	case t.Aspect == proof.OfSoftware:
+		return h.software(ctx, t.Group)
 	case t.Dir != "":
 		return h.space(ctx, t.Dir)
 	case !t.Port.IsValid():

@@ -30,7 +30,9 @@ const (
 
 // observer belongs to one group. Its flags are set while a child runs.
 type observer struct {
-	files, links, ports atomic.Bool
+	files, links, ports, versions atomic.Bool
+
+	installed atomic.Pointer[hbservice.Installation]
 
 	mu   sync.Mutex
 	last []observed // by service
@@ -39,12 +41,16 @@ type observer struct {
 // observed is what the last observation has found on local disks.
 type observed struct{ certain, linked []writes.File }
 
-// request is the argument of that child. It has Files or Ports.
+// request is the argument of that child. It has Files, Ports or Databases.
 type request struct {
 	Files   *writes.Query
 	Links   []string // With these, the question is that of writes.Linked.
 	Ports   *hbservice.TLSQuery
 	ConfDir string
+
+	Databases []string                // These are resources.
+	Installed *hbservice.Installation // With this earlier answer, the question is what is installed for them.
+	RunDir    string
 }
 
 func runObserver(argument string) {
@@ -60,6 +66,10 @@ func runObserver(argument string) {
 		err = out.Encode(writes.Observe(ctx, *r.Files))
 	case r.Ports != nil:
 		err = out.Encode(hbservice.Certificates(ctx, audit.System("", r.ConfDir, nil), *r.Ports))
+	case r.Installed != nil:
+		err = out.Encode(hbservice.Installed(ctx, "/", r.Databases, *r.Installed))
+	case r.Databases != nil:
+		err = out.Encode(hbservice.Databases(ctx, audit.System("", r.ConfDir, nil), r.RunDir, r.Databases))
 	}
 	if err != nil {
 		syscall.Exit(1)

@@ -94,6 +94,7 @@ var drillVerb = verb{
 With -n, or without a terminal and without -y, it only checks.
 
 With --standby, nothing moves: the node starts and checks an isolated copy of the group on a snapshot of its data.
+Add --before to rehearse a change, such as an upgrade or a schema migration, on that copy.
 
 With --fence, the verb cuts the power of the peer through its fence device, and waits until the status is OK again.
 Run it on the active node. Then run it with --active on the standby, which interrupts the services.
@@ -109,6 +110,8 @@ Run it on the active node. See hb_drill(8).`,
 		{Name: "forget", Help: "with --standby: only delete the last result"},
 		{Name: "quick", Help: "with --standby: do not check the whole file system"},
 		{Name: "confirm", Help: "with --standby: repeat a failed drill"},
+		{Name: "before", Value: "COMMAND", Help: "with --standby: first run COMMAND on the copy"},
+		{Name: "scratch", Value: "SIZE", Help: "with --before: room for its writes [4G]"},
 		{Name: "json", Help: "with --standby: print the last line as JSON"},
 		{Name: "fence", Help: "fence the peer for real"},
 		{Name: "active", Help: "with --fence: fence a peer that runs groups"},

@@ -64,6 +64,9 @@ func (d *peerDrill) ready(ctx context.Context) ([]cluster.GroupView, error) {
 		return nil, errors.New(text)
 	}
 	for _, g := range v.Groups { // AwaitOK accepts advisory problems.
+		if why := proof.OtherVersion(&v, g, d.Local); why != "" {
+			return nil, errors.New(why)
+		}
 		for _, p := range g.Proofs {
 			if p.Name == proof.Failover && !proof.Holds(p) {
 				return nil, fmt.Errorf("group %s runs, but %s", g.Label(), p.Text)

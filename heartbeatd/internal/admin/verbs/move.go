@@ -23,7 +23,7 @@ var moveVerb = verb{
 	Details: `This verb switches the group over to NODE, by default to the standby, and waits until its health checks pass there.
 After an interrupted "hb move", the default is that command's target, so that a repetition does not move the group back.
 It refuses a node on which the group is known not to work or has failed its standby drill, and with --force too if its disk is disconnected and has no current copy.
-It also refuses to leave data behind that a service is known to keep outside its mirror.
+It also refuses to leave data behind that a service is known to keep outside its mirror, and a node with another major version or sort order of a database.
 Without "failover per-group" in haext.cf, two nodes move all groups
 of a preferred node together; the plan names them.`,
 	Options: getopt.Table{forceOption},
@@ -136,6 +136,9 @@ func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool
 		moves := o.Home == g.Home && (o.Key == g.Key || v.Failover == cluster.FailoverPerNode)
 		if why := proof.Unmirrored(&v, o); why != "" && moves && !force && g.Owner != target {
 			return fmt.Errorf("group %s stays on %s: %s; see \"hb status\", or use --force to switch over without that data", g.Label(), g.Owner, why)
+		}
+		if why := proof.OtherVersion(&v, o, target); why != "" && moves && !force {
+			return fmt.Errorf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, why)
 		}
 		if why := v.FailedDrill(o, target); why != "" && moves && !force && isHealthy(g) && g.Owner != target {
 			return fmt.Errorf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, why)

@@ -27,6 +27,7 @@ var rollingVerb = verb{
 restarts heartbeatd and drbdd if their programs have been replaced, waits until the status is OK, and runs the automatic standby drills there. It stops at the first failure.
 If you repeat the same command within a day, it skips what is done. The groups are not moved back.
 Files that COMMAND changes differ between the nodes until the last one is done, and that does not hold the groups back.
+Another major version or sort order of a database does; see "hb help move".
 
     hb rolling --reboot 'apt-get update && apt-get -y upgrade'
 
@@ -58,7 +59,8 @@ type rollingProgress struct {
 // rollout is one run of hb rolling.
 type rollout struct {
 	*call
-	progress rollingProgress
+	progress     rollingProgress
+	commandEnded time.Time
 }
 
 func (c *call) rolling(ctx context.Context) error {
@@ -183,6 +185,9 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 			continue
 		}
 		target := bestTarget(v, g)
+		if err := r.requireSameVersions(ctx, node, target); err != nil {
+			return err
+		}
 		for _, step := range r.switchover(v, g, target, func(v cluster.View, g cluster.GroupView) bool { return onlyFilesDiffer(v, g, target) }) {
 			r.Printf("    - %s", step.Text)
 			if err := step.Run(ctx); err != nil {
@@ -191,6 +196,25 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 		}
 	}
 	return r.awaitRecovery(ctx)
+}
+
+// requireSameVersions waits until the target has compared what the last command has installed.
+func (r *rollout) requireSameVersions(ctx context.Context, node, target string) error {
+	if target == "" {
+		return nil
+	}
+	return r.AwaitView(ctx, target, recoveryTime, func(v cluster.View) (string, error) {
+		for _, g := range v.Groups {
+			if g.Owner == node && !proof.ComparedWithin(g, time.Since(r.commandEnded)) {
+				return target + " has not compared its database versions yet", nil
+			}
+			if why := proof.OtherVersion(&v, g, target); g.Owner == node && why != "" {
+				return "", fmt.Errorf("group %s stays on %s: %s\nFollow the guide to upgrading the database or the operating system, "+
+					`or switch over with "hb move %[1]s --force" and repeat the command`, g.Label(), node, why)
+			}
+		}
+		return "", nil
+	})
 }
 
 // onlyFilesDiffer reports whether a node counts as unfit for a group for no other reason than that. The status names only
@@ -210,6 +234,7 @@ func (r *rollout) runCommand(ctx context.Context, node string) error {
 	if err != nil {
 		return fmt.Errorf("%w\nThe remaining nodes were not touched. The output is in %s on %s. Fix the cause, and repeat the command", err, host.CommandLog, node)
 	}
+	r.commandEnded = time.Now()
 	if len(r.progress.Done) == len(r.Nodes)-1 { // A later rollback must not take what the command has changed for an edit.
 		set, _ := change.Read(ctx, r.Session, r.Local)
 		if conf, err := set.Config(r.Env()); err == nil {

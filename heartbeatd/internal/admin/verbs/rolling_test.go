@@ -9,6 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 )
 
 const packagedUnit = "/usr/lib/systemd/system/db.service"
@@ -99,5 +100,25 @@ func TestUndoLeavesWhatRollingHasChanged(t *testing.T) {
 		w.Commands = map[string]func(*hosttest.Node){"upgrade": func(n *hosttest.Node) { n.Files["/etc/web/access"] = "upgraded\n" }}
 		hb(t, w, "a", "rolling upgrade -y")
 		refused(t, w, "a", "undo -y", "no change to undo")
+	})
+}
+
+func TestANodeWithAnotherSortOrderGetsTheGroupOnlyByForce(t *testing.T) {
+	inBubble(t, upgradable, func(t *testing.T, w *hosttest.World) {
+		key := strings.Fields(w.Nodes["a"].Files[haResources])[1]
+		w.Commands["upgrade"] = func(n *hosttest.Node) {
+			n.Troubles, w.Nodes["a"].Troubles = nil, nil
+			if n.Name == "b" {
+				n.Troubles = []cluster.Trouble{{Kind: proof.KindOtherVersion, Subject: key, Text: "b has another glibc"}}
+			}
+		}
+		if _, err := hbWith(w, "a", hosttest.Fault{}, "rolling upgrade -y"); err == nil || !strings.Contains(err.Error(), "b has another glibc") {
+			t.Fatalf("hb rolling: %v", err)
+		}
+		runs("db", "a")(t, w)
+		refused(t, w, "a", "move db -y", "b has another glibc; use --force")
+		hb(t, w, "a", "move db --force -y")
+		hb(t, w, "a", "rolling upgrade -y")
+		runs("db", "b")(t, w)
 	})
 }

@@ -54,16 +54,21 @@ func (s *postmaster) databases(ctx context.Context, memo *postgresMemo) (code in
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	err = checkDatabases(s.asker(ctx), list)
+	memo.LocalesWork = err == nil && ctx.Err() == nil
+	return code, err
+}
+
+// asker returns a function that runs a query in a database, as the server's own user.
+func (s *postmaster) asker(ctx context.Context) func(database, query string) ([]string, error) {
 	uid, user := s.owner()
-	err = checkDatabases(func(database, query string) (rows []string, err error) {
+	return func(database, query string) (rows []string, err error) {
 		c, err := dialAs(ctx, uid, s.endpoints[0].Address)
 		if err == nil {
 			err = converse(ctx, c, func(c io.ReadWriter) (err error) { rows, err = queryPostgres(c, user, database, query); return err })
 		}
 		return rows, err
-	}, list)
-	memo.LocalesWork = err == nil && ctx.Err() == nil
-	return code, err
+	}
 }
 
 // refusalClasses begin the SQLSTATEs that concern only this login or this moment.

@@ -78,6 +78,19 @@ var proofs = []Row{
 		Manual: "Such a certificate has expired, or is not valid yet, so clients that verify it are refused.",
 	},
 	{
+		Kind: "database_version_differs", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "database-versions-differ",
+		Next: []Step{{Text: "Install the same versions on both nodes, or continue the upgrade as its guide shows"},
+			{Text: "To rehearse a change of the data on a copy, run on {node}", Command: "hb drill --standby --before=COMMAND", On: "{node}"}},
+		Manual: `A standby has another major version of a database than the active node, or of a library with which PostgreSQL sorts its text.
+A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic failover still happens.`,
+	},
+	{
+		Kind: "collation_outdated", Severity: Warning, Traits: Advisory | Shared, Runbook: "database-versions-differ",
+		Next: []Step{{Text: "First run REINDEX DATABASE in each of them, on {node}", Command: "runuser -u postgres -- reindexdb --all", On: "{node}"},
+			{Text: "Only then run ALTER DATABASE ... REFRESH COLLATION VERSION in each, as the runbook shows"}},
+		Manual: "PostgreSQL has recorded another version of a collation than it now uses.",
+	},
+	{
 		Kind: "bond_port_dead", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "the-client-link-is-down",
 		Next: []Step{{Text: "Repair the cable or the switch port. To see the link, run on {node}", Command: "ip -d link show {subject}", On: "{node}"},
 			{Text: `If the port is unused on purpose, add "proofs_exclude bond:{subject}" to haext.cf instead`}},

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 )
@@ -23,6 +24,18 @@ var (
 
 func (p *pair) presents(age, left time.Duration) {
 	p.certificates = proof.Certificates{List: []proof.Certificate{{Port: 5432, Name: "db", From: p.now.Add(-age), Until: p.now.Add(left)}}}
+}
+
+// compares sets what the active node needs and what the standby has, as lists of NAME=NUMBER.
+func (p *pair) compares(needs, installed string) {
+	parse := func(text string) (list []services.Version) {
+		for word := range strings.FieldsSeq(text) {
+			name, number, _ := strings.Cut(word, "=")
+			list = append(list, services.Version{Name: name, Number: number})
+		}
+		return list
+	}
+	p.databases.Needs, p.software.Installed = parse(needs), parse(installed)
 }
 
 func (p *pair) proof(node int, name string) cluster.ProofView {
@@ -48,6 +61,13 @@ var faults = []struct {
 	{health.Warning, "on port 5432 expires on", "", func(p *pair) { p.presents(82*day, 8*day) }},
 	{health.Critical, "has expired on", "", func(p *pair) { p.presents(day, -time.Second) }},
 	{health.Critical, "is valid only from", "", func(p *pair) { p.presents(-day, 2*day) }},
+	{health.Warning, "glibc 2.36 on a, but b has 2.41", "", func(p *pair) { p.compares("postgres=15 glibc=2.36", "postgres=15 postgres=17 glibc=2.41") }},
+	{health.Warning, "ICU 72 on a, but b has 76", "", func(p *pair) { p.compares("postgres=15 ICU/15=72", "postgres=15 ICU/13=72 ICU/15=76") }},
+	{health.Warning, "mariadbd 10.11 on a, but b has 11.8", "", func(p *pair) { p.compares("mariadbd=10.11", "mariadbd=11.8") }},
+	{health.Warning, "postgres 17 on a, but b does not have it", "", func(p *pair) { p.compares("postgres=17", "") }},
+	{health.Warning, "collation version 2.36 and a has 2.41; the databases are: shop", "", func(p *pair) {
+		p.databases.Outdated = []proof.OutdatedCollation{{Database: "shop", Recorded: "2.36", Actual: "2.41"}}
+	}},
 }
 
 func TestFindingsAppearAndEndWithTheirCause(t *testing.T) {
@@ -67,6 +87,7 @@ func TestFindingsAppearAndEndWithTheirCause(t *testing.T) {
 				}
 			}
 			p.data, p.space, p.routes, p.certificates = writing(true), healthy.space, nil, healthy.certificates
+			p.databases.Outdated, p.software.Installed = nil, p.databases.Needs
 			p.run(65)
 			p.want(t, health.OK, "")
 		})
@@ -107,6 +128,28 @@ func TestOnlyCertainDataStopsASwitchover(t *testing.T) {
 		if got := p.proof(1, proof.Failover); (got.State == proof.Failed) != refuses {
 			t.Errorf("%s: the proof is %+v", file.Path, got)
 		}
+	}
+}
+
+func TestOnlyAVersionThatTheDataNeedsStopsASwitchover(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	p.compares("postgres=15", "postgres=15 postgres=17 glibc=2.41")
+	p.run(20)
+	p.want(t, health.OK, "")
+	p.compares("postgres=15 glibc=2.36", "postgres=15 postgres=17 glibc=2.41")
+	for _, stamp := range []uint32{1, 2} { // A database with a locale is created.
+		p.space = proof.Space{Outcome: proof.Measured, Available: gib, Settings: stamp}
+		p.run(25)
+	}
+	p.software = proof.Software{Error: "timeout"} // This does not show that the standby has been repaired.
+	p.run(30)
+	for _, n := range p.nodes {
+		if g := n.view.Groups[0]; proof.OtherVersion(&n.view, g, "b") == "" || proof.OtherVersion(&n.view, g, "a") != "" {
+			t.Errorf("%s has the troubles %+v", n.view.Node, n.view.Troubles)
+		}
+	}
+	if g := p.nodes[1].view.Groups[0]; proof.ComparedWithin(g, 25*time.Second) || !proof.ComparedWithin(g, 45*time.Second) || p.proof(1, proof.Failover).State != proof.Passed {
+		t.Errorf("the standby has the proof %+v", p.proof(1, proof.Failover))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/needs"
+	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
 // Plan is what the files ask for.
@@ -26,6 +27,8 @@ type Group struct {
 
 	Services bool // It runs a program.
 	Mirrored bool // It has a mirror, on which its data belongs.
+
+	Databases bool // It runs a database whose versions are compared.
 }
 
 // AddGroup appends a group. monitored reports whether the resource with an index has a monitor.
@@ -37,6 +40,7 @@ func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 			g.VIPs = append(g.VIPs, ip)
 		}
 		g.Services = g.Services || s.Kind == catalog.Service && s.RunsProgram()
+		g.Databases = g.Databases || services.HasMajor(s.Name)
 		g.Mirrored = g.Mirrored || s.Kind == catalog.Mirror || catalog.IsDRBDDevice(s.FS.Device)
 		fs := s.FS
 		if fs.OwnsDevice() && path.IsAbs(fs.Dir) {

@@ -57,8 +57,8 @@ func (l Listeners) judge(t *Tracker, p *Probe) (f finding) {
 	if l.Error != "" {
 		return finding{kind: KindMissing, text: fmt.Sprintf("the ports of group %s on %s cannot be listed: %s", name, t.node, l.Error), grace: startTime}
 	}
-	if tls := t.probe(p.Group, OfCertificates); tls != nil && p.sockets != 0 && p.sockets != l.Stamp {
-		tls.next = time.Time{}
+	if p.sockets != 0 && p.sockets != l.Stamp {
+		t.repeat(p.Group, OfCertificates, OfDatabases)
 	}
 	p.sockets = l.Stamp
 	queues := p.queues

@@ -79,6 +79,8 @@ const (
 	KindNoRoute          = "default_route_missing"
 	KindExpiring         = "certificate_expiring"
 	KindExpired          = "certificate_invalid"
+	KindOtherVersion     = "database_version_differs"
+	KindOldCollation     = "collation_outdated"
 )
 
 // Holds reports whether a proof allows the status OK.

@@ -33,7 +33,9 @@ type pair struct {
 	data         proof.Data
 	routes       map[string]proof.Routes // by node
 	certificates proof.Certificates
-	runs         [4]int  // by aspect
+	databases    proof.Databases
+	software     proof.Software
+	runs         [6]int  // by aspect
 	older        [2]bool // These nodes run 0.5.0.
 }
 
@@ -127,7 +129,8 @@ func (p *pair) answer(n *node, probes []*proof.Probe) (waiting []*proof.Probe) {
 		}
 		result := p.listeners
 		if probe.Aspect != proof.NoAspect {
-			result = map[proof.Aspect]proof.Result{proof.OfData: p.data, proof.OfRoutes: p.routes[n.view.Node], proof.OfCertificates: p.certificates}[probe.Aspect]
+			result = map[proof.Aspect]proof.Result{proof.OfData: p.data, proof.OfRoutes: p.routes[n.view.Node], proof.OfCertificates: p.certificates,
+				proof.OfDatabases: p.databases, proof.OfSoftware: p.software}[probe.Aspect]
 			p.runs[probe.Aspect]++
 		} else if probe.Dir != "" {
 			result = p.space
@@ -253,7 +256,7 @@ func TestOnlyWhatTheFilesAskForIsProbed(t *testing.T) {
 		for _, made := range p.nodes[1].view.Groups[0].Proofs {
 			got = append(got, made.State)
 		}
-		if strings.Join(got, " ") != want || (p.nodes[0].report != "") != plan.Enabled || (p.runs != [4]int{}) != plan.Enabled {
+		if strings.Join(got, " ") != want || (p.nodes[0].report != "") != plan.Enabled || (p.runs != [6]int{}) != plan.Enabled {
 			t.Errorf("%+v: got %v and the report %q, want %s", plan, got, p.nodes[0].report, want)
 		}
 	}
@@ -270,7 +273,7 @@ func TestManyGroupsTakeTurnsInAShortReport(t *testing.T) {
 // No report makes the standby probe more than 16 ports, or those of another virtual IP.
 func FuzzReport(f *testing.F) {
 	f.Add("1 0,o,p1,p2,p3,p0,0,192.0.2.1,0:5432")
-	f.Add("1 L1 U 0,o,p1,p2,p3,p0,0,,r3,dm")
+	f.Add("1 L1 U 0,o,p1,p2,p3,p0,0,,r3,dm,spostgres=17,sICU/17=76")
 	f.Add("0,o,,x,p-1,f,255,1:1,0:99999 7,s -1")
 	f.Fuzz(func(t *testing.T, report string) {
 		p := newPair(proof.Plan{Enabled: true}, 1)
@@ -279,7 +282,7 @@ func FuzzReport(f *testing.F) {
 		start, _ := p.nodes[1].Step(p.now, &v, p)
 		p.nodes[1].Show(p.now, &v)
 		for _, probe := range start {
-			if probe.Aspect != proof.OfRoutes && probe.Port.Addr().String() != "192.0.2.10" || len(start) > 33 {
+			if probe.Aspect == proof.NoAspect && probe.Port.Addr().String() != "192.0.2.10" || len(start) > 34 {
 				t.Errorf("%d probes, among them %+v", len(start), probe.Target)
 			}
 		}

@@ -10,11 +10,12 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
 // A report is a serial number, the words of rollout.go, and an entry for each group, separated by spaces. An entry has these fields:
 //
-//	INDEX,o|s,MARK,MARK,MARK,MARK,GAP,[OWN-ADDRESS][,VIP-INDEX:PORT]...[,DRILL-FACT]...[,rROUTES][,dm|dl]
+//	INDEX,o|s,MARK,MARK,MARK,MARK,GAP,[OWN-ADDRESS][,VIP-INDEX:PORT]...[,DRILL-FACT]...[,rROUTES][,dm|dl][,sNAME=VERSION]...
 //
 // The sender is the group's owner or a standby. A mark is the first letter of a state, and the age in seconds if it has
 // one. Ages need no common clock.
@@ -34,7 +35,8 @@ type entry struct {
 	ports   []netip.AddrPort
 	drill   drillFacts
 	routes  Routes
-	data    string    // This is AllMirrored, SomeLocal or empty.
+	data    string // This is AllMirrored, SomeLocal or empty.
+	needs   []services.Version
 	heard   time.Time // This is set for the entry of a peer.
 }
 
@@ -48,7 +50,7 @@ func missingEntry() (e entry) {
 // saysSame reports whether two entries differ only in their times.
 func (e entry) saysSame(other entry) bool {
 	return e.owner == other.owner && e.gap == other.gap && e.drill == other.drill && e.routes == other.routes && e.data == other.data &&
-		e.address == other.address && slices.Equal(e.ports, other.ports) &&
+		e.address == other.address && slices.Equal(e.ports, other.ports) && slices.Equal(e.needs, other.needs) &&
 		slices.EqualFunc(e.marks[:], other.marks[:], func(a, b mark) bool { return a.state == b.state })
 }
 
@@ -101,6 +103,9 @@ func (t *Tracker) appendEntry(text []byte, now time.Time, g int) []byte {
 	}
 	if e.data != "" {
 		text = append(text, ',', 'd', e.data[0])
+	}
+	for _, v := range e.needs {
+		text = fmt.Appendf(text, ",s%s=%s", v.Name, v.Number)
 	}
 	return text
 }
@@ -158,7 +163,7 @@ func (t *Tracker) parseEntry(now time.Time, word string) (g int, e entry, ok boo
 	}
 	gap, _ := strconv.ParseUint(fields[fixed-2], 10, 8)
 	e.address, _ = netip.ParseAddr(fields[fixed-1])
-	e.gap, e.drill = arbiter.Gap(gap), parseDrillFacts(fields[fixed:], now)
+	e.gap, e.drill, e.needs = arbiter.Gap(gap), parseDrillFacts(fields[fixed:], now), parseNeeds(fields[fixed:])
 	for _, field := range fields[fixed:] {
 		switch field {
 		case "r1", "r2", "r3":

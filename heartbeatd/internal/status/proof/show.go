@@ -23,6 +23,7 @@ func (t *Tracker) Show(now time.Time, v *cluster.View) {
 			}
 			switch proof {
 			case failover:
+				view.VersionsAgeMS = t.versionsAge(now, g)
 				if m.state == Passed {
 					view.Tested = t.bestStandby(now, v, g, proof).drill.tested
 					view.Text += basis(now, view.Tested)

@@ -72,6 +72,9 @@ func (s Space) judge(t *Tracker, p *Probe) finding {
 	found := func(kind string, grace time.Duration, format string, args ...any) finding {
 		return finding{kind: kind, text: fmt.Sprintf("the file system %s on %s ", p.Dir, t.node) + fmt.Sprintf(format, args...), grace: grace}
 	}
+	if p.settings != 0 && p.settings != s.Settings { // There may be a new database.
+		t.repeat(p.Group, OfDatabases)
+	}
 	p.settings = s.Settings
 	if s.Errors > 0 && !t.excludesDamage(p.Dir) {
 		p.damage = finding{kind: KindDamaged, text: fmt.Sprintf("the file system %s is damaged and needs fsck: ext4 has recorded %s in it", p.Dir, wording.Count(s.Errors, "error", "errors"))}

@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 )
 
@@ -27,6 +28,8 @@ const (
 	OfData                // Data
 	OfRoutes              // Routes
 	OfCertificates        // Certificates
+	OfDatabases           // Databases
+	OfSoftware            // Software
 )
 
 // Target is what a probe examines: an Aspect, or else the file system at Dir, or else the port Port from the standby, or
@@ -45,6 +48,7 @@ type Probe struct {
 	Target
 	owner   string
 	running bool
+	began   time.Time
 	next    time.Time
 
 	passedAt time.Time
@@ -60,6 +64,8 @@ type Probe struct {
 	damage   finding // It comes on top of any other finding about a file system.
 	routes   Routes
 	data     dataMemory
+	needs    []services.Version
+	compared time.Time // The last run that has compared the versions began at this time.
 }
 
 // finding is what one run of a probe has found. The zero value is a pass.
@@ -124,7 +130,7 @@ func (t *Tracker) Step(now time.Time, v *cluster.View, core Core) (start, drop [
 			}
 			t.probes[g] = append(t.probes[g], p)
 			if !p.running && !now.Before(p.next) {
-				p.running = true
+				p.running, p.began = true, now
 				start = append(start, p)
 			}
 		}
@@ -153,6 +159,9 @@ func (t *Tracker) targets(now time.Time, v *cluster.View, g int) (list []Target)
 		for _, port := range t.entryOf(now, group.Owner, g).ports {
 			list = append(list, Target{Group: g, Port: port})
 		}
+		if t.Enabled && t.Groups[g].Databases && len(t.entryOf(now, group.Owner, g).needs) > 0 {
+			list = append(list, Target{Group: g, Aspect: OfSoftware})
+		}
 		return list
 	}
 	for _, fs := range t.Groups[g].Mounts {
@@ -168,6 +177,9 @@ func (t *Tracker) targets(now time.Time, v *cluster.View, g int) (list []Target)
 	// The first observation waits for the start, but a finding must outlast a restart.
 	if t.Groups[g].Mirrored && (started || t.probe(g, OfData) != nil) {
 		list = append(list, Target{Group: g, Aspect: OfData})
+	}
+	if t.Groups[g].Databases && t.Groups[g].Mirrored && (started || t.probe(g, OfDatabases) != nil) {
+		list = append(list, Target{Group: g, Aspect: OfDatabases})
 	}
 	if started && t.Current() {
 		list = append(list, Target{Group: g, Aspect: OfCertificates})
@@ -185,7 +197,7 @@ func (t *Tracker) probe(g int, aspect Aspect) *Probe {
 
 // Done takes the result of a probe, and reports whether the status may have changed.
 func (t *Tracker) Done(now time.Time, p *Probe, r Result) (news bool) {
-	before, ports := p.mark(now).state, p.ports
+	before, ports, needs := p.mark(now).state, p.ports, p.needs
 	t.now = now
 	f := r.judge(t, p)
 	p.running, p.finding = false, f
@@ -205,7 +217,7 @@ func (t *Tracker) Done(now time.Time, p *Probe, r Result) (news bool) {
 	default:
 		p.next = now.Add(afterDoubt)
 	}
-	return before != p.mark(now).state || !slices.Equal(ports, p.ports)
+	return before != p.mark(now).state || !slices.Equal(ports, p.ports) || !slices.Equal(needs, p.needs)
 }
 
 func (p *Probe) mark(now time.Time) mark {
@@ -250,7 +262,7 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	var probed [count]bool
 	for _, p := range t.probes[g] {
 		e.ports, e.address = append(e.ports, p.ports...), cmp.Or(e.address, p.address)
-		e.routes |= p.routes
+		e.routes, e.needs = e.routes|p.routes, append(e.needs, p.needs...)
 		proof, m, counts := t.partOf(now, p)
 		if !counts {
 			continue

@@ -1,0 +1,85 @@
+package hbservice
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/internal/services"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
+)
+
+func TestInstalledVersions(t *testing.T) {
+	root := t.TempDir()
+	install := func(file, prints string) {
+		t.Helper()
+		file = filepath.Join(root, file)
+		script := fmt.Sprintf("#!/bin/sh\necho >>%s/runs\necho '%s'\n", root, prints)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(script), 0o700)); err != nil { //nolint:gosec // It is a program.
+			t.Fatal(err)
+		}
+	}
+	install("bin/getconf", "glibc 2.41")
+	t.Setenv("PATH", root+"/bin")
+	install("usr/lib/postgresql/15/bin/postgres", "postgres (PostgreSQL) 15.14 (Debian 15.14-0+deb12u1) libicui18n.so.72")
+	install("usr/lib/postgresql/17/bin/postgres", "postgres (PostgreSQL) 17beta1 libicui18n.so.76")
+	install("usr/sbin/mariadbd", "/usr/sbin/mariadbd  Ver 10.11.14-MariaDB-0+deb12u2 for debian-linux-gnu on x86_64 (Debian 12)")
+	install("usr/sbin/mysqld", "mysqld  Ver 8.0.36 for Linux")
+	install("usr/bin/redis-server", "Redis server v=7.0.15 sha=00000000:0 malloc=jemalloc-5.3.0")
+	words := []string{"postgresql@15-main", "mariadb", "redis-server", "valkey"}
+	first := Installed(t.Context(), root, words, Installation{})
+	if got := fmt.Sprint(first.Versions); got != "[postgres 15 glibc 2.41 ICU 72 postgres 17 ICU 76 mariadbd 10.11 redis-server 7.0]" || first.Error != "" {
+		t.Errorf("found %s, with the error %q", got, first.Error)
+	}
+	_ = os.Remove(root + "/runs")
+	again := Installed(t.Context(), root, words, first)
+	if _, err := os.Stat(root + "/runs"); err == nil || len(again.Versions) != len(first.Versions) {
+		t.Errorf("without a change, it has run a program or found %v", again.Versions)
+	}
+	install("usr/sbin/mariadbd", "mariadbd  Ver 11.8.3-MariaDB")
+	install("usr/bin/redis-server", "error while loading shared libraries")
+	if last := Installed(t.Context(), root, words, again); !strings.HasSuffix(fmt.Sprint(last.Versions), "mariadbd 11.8]") || !strings.Contains(last.Error, "redis-server") {
+		t.Errorf("after an upgrade, it has found %+v", last)
+	}
+}
+
+func TestTheDataNeedsOnlyTheLibrariesThatSortIt(t *testing.T) {
+	installed := []services.Version{{Name: "postgres", Number: "15"}, {Name: services.Glibc, Number: "2.41"}, {Name: services.ICUOf("15"), Number: "72"},
+		{Name: "postgres", Number: "17"}, {Name: services.ICUOf("17"), Number: "76"}}
+	for _, c := range []struct{ major, rows, want string }{
+		{"15", "", "[postgres 15] []"},
+		{"17", "b|1|1", "[postgres 17] []"},
+		{"15", "c|2.41|2.41", "[postgres 15 glibc 2.41] []"},
+		{"15", "c||2.41", "[postgres 15 glibc 2.41] []"},
+		{"15", "c|2.36|2.41 i|153.120|153.120", "[postgres 15 glibc 2.41 ICU 72] [{shop 2.36 2.41}]"},
+		{"17", "i|153.120|153.128", "[postgres 17 ICU 76] [{shop 153.120 153.128}]"},
+		{"17", "refused", "[glibc 2.41 postgres 17 ICU 76] []"},
+		{"16", "c|2.41|2.41", "[] []"},
+	} {
+		var d proof.Databases
+		addCollations(&d, c.major, installed, func(_, query string) ([]string, error) {
+			switch {
+			case c.rows == "refused":
+				return nil, errRefused
+			case query == allDatabases:
+				return []string{"shop"}, nil
+			}
+			return strings.Fields(c.rows), nil
+		})
+		if got := fmt.Sprint(d.Needs, " ", d.Outdated); got != c.want || d.Partly {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func FuzzMajorVersion(f *testing.F) {
+	f.Add("mariadbd  Ver 11.8.3-MariaDB")
+	f.Fuzz(func(t *testing.T, printed string) {
+		if major := services.Find("mariadb").MajorIn(printed); strings.Trim(major, "0123456789.") != "" || len(major) > 9 {
+			t.Errorf("%q cannot be sent to the peer", major)
+		}
+	})
+}
