@@ -20,6 +20,7 @@
 #   make docs             rewrite the generated parts of the manual
 #   make recipes          the pages of docs/how-to, each on fresh machines [ONLY=postgresql]
 #   make hosts            the release, Enterprise Linux, ufw and arm64 [ONLY=Release]
+#   make next             guides and verbs on Debian testing, with uutils and sudo-rs
 #   make soak-cluster     the daemons must not grow under constant administration [MINUTES=60]
 #   make interop-kernel   drbdd beside the kernel's DRBD, in virtual machines
 #   make bench            also bench-drbd, bench-drill, bench-kernel, bench-rivals, bench-scrub
@@ -62,7 +63,7 @@ LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 # cache: it does not know of the programs that tests build and start.
 TESTS = $(filter-out |,$(subst ',,$(GATE) $(PREPARE) $(LONG))) gate test-system skips test check compile test-packages test-daemons \
 	sim sim-hashes sim-fresh fuzz soak soak-drbd soak-databases e2e pair bench-scrub kernel-subset interop-kernel availability \
-	docs hosts soak-cluster bench-rivals bench-drill overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
+	docs hosts next soak-cluster bench-rivals bench-drill overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
 .PHONY: all help build install install-heartbeatd install-drbdd packages release clean stores test-status bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
@@ -93,7 +94,7 @@ demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-scrub databases: SETS = drbd databases
 bench-drbd: SETS = bench
-availability campaign bench-rivals bench-drill overload soak-cluster life changes harmless vm playground: SETS = machines
+availability campaign bench-rivals bench-drill overload soak-cluster life changes harmless vm playground next: SETS = machines
 hosts: SETS = hosts
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
@@ -275,6 +276,17 @@ availability: $(if $(findstring B,$(or $(SETUP),B)),stores)
 recipes: $(if $(filter bucket-witness,$(or $(ONLY),bucket-witness)),stores)
 	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 100m -v \
 		-run '$(if $(ONLY),^TestRecipes$$/^$(ONLY)$$$(if $(filter nfs,$(ONLY)),|^TestRecipeNFS$$),^Test(Recipe|Ansible|Chef))' ./tests/install
+	$(if $(ONLY),,$(MAKE) recipes ONLY=upgrade-os)
+ifeq ($(ONLY),upgrade-os)
+recipes: export DEBIAN = 12
+endif
+
+# next: two guides and the verbs of life on Debian testing, with the Rust tools of Ubuntu, from an account with sudo.
+# It is no stage, because testing changes daily.
+next: export DEBIAN = testing
+next:
+	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 INSTALL_NEXT=1 $(GOTEST) -timeout 60m -parallel 2 -v \
+		-run '$(or $(ONLY),^TestLife$$|^TestRecipes$$/^(postgresql|mariadb)$$)' ./tests/install
 
 # hosts: the signed release, and hosts that are not a plain Debian on amd64.
 hosts:

@@ -143,7 +143,8 @@ shift
 case $release in
 12) suite=bookworm ;;
 13) suite=trixie ;;
-*) fail "DEBIAN=$release is not supported; use 12 or 13" ;;
+testing) suite=testing ;;
+*) fail "DEBIAN=$release is not supported; use 12, 13 or testing" ;;
 esac
 [ "$(id -u)" = 0 ] || fail "this needs root, to create namespaces and loop devices; run it again with sudo"
 command -v go >/dev/null || fail "Go is not in PATH; with sudo, use: sudo env \"PATH=\$PATH\" tests/debian.sh ..."

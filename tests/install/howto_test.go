@@ -24,7 +24,8 @@ type recipe struct {
 	page  string   // the name of the test
 	parts []string // See readParts.
 
-	site machines.SiteOptions
+	debian string // If it is set, the machines must have this release.
+	site   machines.SiteOptions
 	// image, if set, replaces Debian with the packages that the page installs.
 	image func(*testing.T) *machines.System
 
@@ -37,10 +38,12 @@ type recipe struct {
 }
 
 const (
-	prepared    = "install#Set up ssh#Install the fence agent"
-	database    = "postgresql#Prepare the database#Create the cluster"
-	witnessStep = "witness#Use a third host"
-	store       = "snapshots#Set up the store"
+	prepared        = "install#Set up ssh#Install the fence agent"
+	database        = "postgresql#Prepare the database#Create the cluster"
+	witnessStep     = "witness#Use a third host"
+	english         = "test/upgrades#A database that sorts English"
+	postgresCluster = "postgresql#Create the cluster"
+	store           = "snapshots#Set up the store"
 )
 
 var (
@@ -69,6 +72,15 @@ var recipes = []recipe{
 	{page: "containers", parts: containerParts},
 	{page: "virtual-machines", parts: guestParts, surroundings: libvirtHosts},
 	{page: "load-balancer", parts: []string{"install#Set up ssh", "load-balancer", "test/load-balancer"}, surroundings: webServers},
+	longevity("upgrade-os", postgresClient, 2, recipe{image: withMirror("bookworm", "postgresql", "locales"), debian: "12",
+		parts: []string{prepared, english, postgresCluster, witnessStep, "upgrade-os"}}),
+	longevity("upgrade-postgresql", postgresClient, 1, recipe{image: withMirror("trixie bookworm", "postgresql-client", "locales"), debian: "13",
+		parts: []string{prepared, "test/upgrades#PostgreSQL 15", english, postgresCluster, witnessStep,
+			"upgrade-database#Install the new PostgreSQL#Upgrade the data of PostgreSQL"}}),
+	longevity("upgrade-mariadb", mariadbClient, 1, recipe{image: withMirror("trixie bookworm"), debian: "13",
+		parts: []string{prepared, "test/upgrades#MariaDB 10.11", "mariadb#Create the cluster", witnessStep, "test/upgrades#The repository of MariaDB 11.8",
+			"upgrade-database#Upgrade MariaDB on the standby#Switch over to the new MariaDB"}}),
+	longevity("replace-servers", postgresClient, 3, recipe{parts: []string{prepared, database, witnessStep, "replace-servers"}}),
 }
 
 // webhook receives the alerts of the guide to monitoring.
@@ -99,6 +111,9 @@ func TestRecipes(t *testing.T) {
 	t.Parallel()
 	for _, r := range recipes {
 		t.Run(r.page, func(t *testing.T) {
+			if r.debian != "" && !machines.IsDebian(r.debian) {
+				t.Skipf("make recipes ONLY=%s DEBIAN=%s runs it", r.page, r.debian)
+			}
 			needSystemd(t)
 			blocks := readParts(t, r.parts...)
 			if r.site.Witness && !slices.Contains(r.parts, witnessStep) { // The page links to that step.
@@ -166,7 +181,7 @@ func TestEveryBlockHasARecipe(t *testing.T) {
 
 func TestEachServiceIsReadAfterAPowerCut(t *testing.T) {
 	for _, r := range recipes {
-		if slices.Contains([]string{"backup", "monitoring", "runbook"}, r.page) { // These add a task to the database.
+		if slices.Contains([]string{"backup", "monitoring", "runbook", "replace-servers"}, r.page) || strings.HasPrefix(r.page, "upgrade-") { // These add a task to the database.
 			continue
 		}
 		blocks := readParts(t, r.parts...)
@@ -251,9 +266,9 @@ func asksForPasswords(b manual.Block) bool {
 	return strings.Contains(b.Text(), "--fence=") && !strings.Contains(b.Text(), "password=")
 }
 
-// atTerminal types the passwords of the BMCs into hb init, and agrees to its files and its plan.
+// atTerminal types the passwords of the BMCs into hb init or hb node add, and agrees to the files and the plan.
 func atTerminal(b manual.Block) manual.Block {
-	const typist = `hb() { printf 'bmc-secret\nbmc-secret\ny\ny\n' | SHELL=/bin/bash script -qec "$(printf '%q ' hb "$@")" /dev/null | tr -d '\r'; return "${PIPESTATUS[1]}"; }`
+	const typist = `hb() { { for word; do [[ $word != --fence=* ]] || echo bmc-secret; done; printf 'y\ny\n'; } | SHELL=/bin/bash script -qec "$(printf '%q ' hb "$@")" /dev/null | tr -d '\r'; return "${PIPESTATUS[1]}"; }`
 	if asksForPasswords(b) {
 		b.Lines = append([]string{typist}, b.Lines...)
 	}
@@ -274,9 +289,12 @@ func (f *fresh) do(b manual.Block, name string, since time.Time) {
 		}
 		return
 	}
-	began := time.Now()
-	printed, err := atTerminal(b).Run(blockLimit, func(args ...string) (string, int) {
-		return f.Run(blockLimit, name, append([]string{"bash"}, args...)...)
+	began, limit := time.Now(), blockLimit
+	if strings.Contains(b.Text(), "dist-upgrade") { // This replaces hundreds of packages.
+		limit *= 5
+	}
+	printed, err := atTerminal(b).Run(limit, func(args ...string) (string, int) {
+		return f.Run(limit, name, append([]string{"bash"}, args...)...)
 	})
 	if err != nil {
 		f.t.Errorf("%s: %v", name, err)

@@ -18,23 +18,23 @@ func (l *life) growDisk() {
 		return n
 	}
 	before := size()
-	online, _ := unix.PrctlRetInt(unix.PR_CAPBSET_READ, unix.CAP_SYS_RESOURCE, 0, 0, 0)
+	online := growsOnline()
 	name := "a larger disk"
-	if online == 1 {
+	if online {
 		name = "a larger disk and file system"
 	}
 	l.step(name, func() {
 		noError(l.t, l.Event("the disk of serv-a grows"))
 		l.want(l.hbExits(1, "serv-b", "disk grow postgresql"), "/dev/sdb on serv-b has only")
 		noError(l.t, l.Event("the disk of serv-b grows"))
-		if online == 1 {
+		if online {
 			l.hb("serv-b", "disk grow postgresql")
 			l.plans = "" // CI lacks this capability, so it could not keep these plans up to date.
 		} else {
 			l.want(l.hbExits(1, "serv-b", "disk grow postgresql"), "hb stop postgresql")
 		}
 	})
-	if online != 1 {
+	if !online {
 		l.step("a larger file system", func() {
 			l.sh("serv-b", "hb stop postgresql -y")
 			l.hb("serv-b", "disk grow postgresql")
@@ -76,4 +76,10 @@ func (l *life) discardChanges() {
 	l.hb("serv-a", "disk discard postgresql --force")
 	l.sh("serv-b", "grep written-on-serv-b /var/lib/drbd/discarded-r0-*")
 	l.exits(1, "serv-b", "dd if=/dev/sdb bs=4k count=1 iflag=direct | grep written-on-serv-b")
+}
+
+// growsOnline reports whether the host lets the machines grow a mounted file system.
+func growsOnline() bool {
+	has, _ := unix.PrctlRetInt(unix.PR_CAPBSET_READ, unix.CAP_SYS_RESOURCE, 0, 0, 0)
+	return has == 1
 }

@@ -131,7 +131,9 @@ func (l *life) step(name string, run func(), interrupted ...string) {
 		report += fmt.Sprintf("; %s paused %.1f s and has all %d rows", service, pause.Seconds(), l.checkRows(service, log))
 	}
 	l.t.Log(report)
-	l.compareGolden(name)
+	if !machines.Next() { // The golden files have the logins of root.
+		l.compareGolden(name)
+	}
 	for _, m := range l.Nodes() {
 		if resets := m.Resets(); len(resets) > 0 {
 			l.t.Fatalf("%s was reset: %v", m.Name(), resets)
@@ -151,7 +153,7 @@ func longestGap(log []string) (gap time.Duration) {
 
 func (l *life) checkRows(service string, log []string) int {
 	l.t.Helper()
-	rows := strings.Fields(l.sh("client", "echo 'SELECT id FROM orders;' | "+l.clients[service]))
+	rows := strings.Fields(l.sh("client", "echo 'SELECT * FROM orders;' | "+l.clients[service]))
 	slices.Sort(rows)
 	acknowledged := slices.DeleteFunc(append(log, "1"), func(word string) bool { return word == "lost" }) // Row 1 is older than the cluster.
 	for _, id := range acknowledged {

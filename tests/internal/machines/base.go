@@ -116,9 +116,9 @@ func copyBase(dir string, more []string) error {
 	return nil
 }
 
-// unneeded reports whether a file is documentation or locale data, which no test reads.
+// unneeded reports whether a file is documentation or a translation, which no test reads.
 func unneeded(file string) bool {
-	return slices.ContainsFunc([]string{"doc/", "man/", "locale/", "info/", "zoneinfo/right/", "i18n/", "lintian/"}, func(d string) bool {
+	return slices.ContainsFunc([]string{"doc/", "man/", "locale/", "info/", "zoneinfo/right/", "lintian/"}, func(d string) bool {
 		return strings.HasPrefix(file, "/usr/share/"+d)
 	}) || strings.Contains(file, "/gconv/")
 }

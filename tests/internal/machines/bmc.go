@@ -32,11 +32,13 @@ mc_add 0x20 0 no-device-sdrs 0x23 9 8 0x9f 0x1291 0xf02
 mc_enable 0x20
 `
 
-func (m *Machine) bmcAddress() string { return fmt.Sprint("203.0.113.", 10+m.number) }
+func (m *Machine) bmcAddress() string {
+	return fmt.Sprint("203.0.113.", 10+20*int(m.model.Load())+m.number)
+}
 
 // ConnectBMC makes the machine's BMC reachable or unreachable.
 func (m *Machine) ConnectBMC(connected bool) error {
-	if !m.hasBMC {
+	if m.startBMC == nil {
 		return fmt.Errorf("%s has no BMC", m.Name())
 	}
 	if connected {

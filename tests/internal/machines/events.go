@@ -37,6 +37,8 @@ var events = map[string]func(*Machine) error{
 	"the disk of NODE grows":                      func(m *Machine) error { return m.GrowDisk("sdb", Growth) },
 	"the spare disks of NODE grow":                func(m *Machine) error { return errors.Join(m.GrowDisk("sdc", Growth), m.GrowDisk("sdd", Growth)) },
 	"NODE is replaced":                            (*Machine).Replace,
+	"NODE is replaced by a newer model":           (*Machine).modernize,
+	"NODE becomes serv-c":                         (*Machine).rename,
 	"NODE is paused":                              func(m *Machine) error { return m.Pause(true) },
 	"NODE is resumed":                             func(m *Machine) error { return m.Pause(false) },
 	"NODE is fenced":                              (*Machine).fence,

@@ -64,10 +64,16 @@ var debian12Names = strings.NewReplacer("fence-agents-ipmilan", "fence-agents", 
 
 // ForRelease adapts a text with the packages, units and paths of Debian 13 to the test system.
 func ForRelease(text string) string {
-	if version, _ := os.ReadFile("/etc/debian_version"); bytes.HasPrefix(version, []byte("12.")) {
+	if IsDebian("12") {
 		return debian12Names.Replace(text)
 	}
 	return text
+}
+
+// IsDebian reports whether the test system has that release.
+func IsDebian(release string) bool {
+	version, _ := os.ReadFile("/etc/debian_version")
+	return bytes.HasPrefix(version, []byte(release+"."))
 }
 
 // PackagesEnv names a directory with the packages of the working tree, so that several stages need only one build.

@@ -36,11 +36,17 @@ for f in /etc/default/heartbeat /etc/default/drbdd; do [ ! -e $f ] || echo HA_EM
 // given packages of the distribution. Nothing is configured except ssh's key exchange, and HA_EMERGENCY=log, which protects the host.
 func NewServerImage(t testing.TB, debs []string, packages ...string) *System {
 	t.Helper()
+	if Next() {
+		packages = slices.Concat(packages, nextPackages)
+	}
 	s := NewImage(t, slices.Concat([]string{"openssh-server", "dbus", "procps", "iputils-ping"}, packages)...)
 	if len(debs) > 0 {
 		s.Install(debs...)
 	}
 	s.Run("sh", "-ec", serverScript)
+	if Next() {
+		s.Run("sh", "-ec", nextScript)
+	}
 	return s
 }
 

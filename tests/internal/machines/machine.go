@@ -28,8 +28,10 @@ type Machine struct {
 	lab    *Lab
 	number int // from 1
 	dir    string
-	hasBMC bool
 	disks  map[string]rig.Disk // by their names in /dev
+
+	startBMC func()       // It is nil if the machine has no BMC.
+	model    atomic.Int64 // Each newer model has another address for its BMC.
 
 	data    *rig.CrashDisk // /dev/sdb, or nil
 	system  *rig.CrashDisk // the disk of /var if it can fail, or nil

@@ -2,9 +2,11 @@ package machines
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
@@ -31,6 +33,44 @@ func (m *Machine) Replace() error {
 		return err
 	}
 	return m.powerOn()
+}
+
+// modernize is Replace with a larger disk, and with a BMC whose address is 20 higher. It waits for the boot.
+func (m *Machine) modernize() error {
+	if err := errors.Join(m.ConnectBMC(false), m.GrowDisk("sdb", Growth), m.Replace()); err != nil {
+		return err
+	}
+	m.model.Add(1)
+	m.startBMC()
+	return m.awaitUnits()
+}
+
+func (m *Machine) awaitUnits() error {
+	return testkit.Wait(bootTimeout, m.Name()+" has booted", func() bool {
+		_, err := m.Try("systemctl", "is-active", "multi-user.target")
+		return err == nil
+	})
+}
+
+// renameScript gives a machine a name and the addresses of a third node, until its next boot.
+const renameScript = `hostname serv-c; echo serv-c >/etc/hostname
+for link in eth0=192.0.2.13 eth1=198.51.100.13 eth2=203.0.113.23; do
+	ip -4 addr flush dev ${link%=*}; ip addr add ${link#*=}/24 dev ${link%=*}
+done
+ip route replace default via ` + siteGateway
+
+// rename does what an operator does to the system. The lab still calls the machine by its old name.
+func (m *Machine) rename() error {
+	out, err := m.Try("sh", "-ec", renameScript)
+	for _, other := range m.lab.machines {
+		if err == nil {
+			out, err = other.Try("sed", "-i", "s/^192.* "+m.Name()+"$/192.0.2.13 serv-c/; s/"+m.Name()+"/serv-c/", "/etc/hosts")
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %s", err, out)
+	}
+	return nil
 }
 
 // ReplaceDisk exchanges /dev/sdb for an empty disk that works. The machine may be running.

@@ -81,9 +81,11 @@ func NewSite(t testing.TB, image *System, options SiteOptions) *Site {
 			size = cmp.Or(options.SpareSize, size)
 			must(t, errors.Join(m.AddDisk("sdc", size, ""), m.AddDisk("sdd", size, "")))
 		}
-		m.hasBMC = true
-		must(t, m.ConnectBMC(true))
-		StartBMC(t, s.control, m.Name(), m.bmcAddress(), func(cmd *exec.Cmd) error { return s.Inside(cmd.Start) })
+		m.startBMC = func() {
+			must(t, m.ConnectBMC(true))
+			StartBMC(t, s.control, m.Name(), m.bmcAddress(), func(cmd *exec.Cmd) error { return s.Inside(cmd.Start) })
+		}
+		m.startBMC()
 	}
 	for _, m := range s.machines {
 		must(t, m.PowerOn())
@@ -170,7 +172,7 @@ func (s *Site) typeLine(name, line string) error {
 func (s *Site) Run(timeout time.Duration, name string, args ...string) (string, int) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, s.control, append([]string{name}, args...)...)
+	cmd := exec.CommandContext(ctx, s.control, append([]string{name}, asOperator(name, args)...)...)
 	out, err := runNsenter(cmd)
 	if code := cmd.ProcessState.ExitCode(); code >= 0 {
 		return string(out), code
