@@ -17,7 +17,7 @@ disable_globbing: true
 overrides:
   deb:
     depends: [adduser, "init-system-helpers (>= 1.51)", iproute2, mount]
-    recommends: [psmisc]
+    recommends: [psmisc, openssh-client]
     suggests: [drbdd, cluster-glue, resource-agents, iptables]
     provides: [heartbeat, cluster-messaging-framework]
     # Not "replaces": the original goes before this comes. Where /lib is a link to /usr/lib,
@@ -35,7 +35,7 @@ overrides:
     # a name that a distribution lacks is no obstacle as a recommendation.
     # On the RHEL family, chkconfig has the link /etc/init.d, and the helper that systemctl needs for a unit with an init script.
     depends: [/bin/sh, (chkconfig if system-release)]
-    recommends: [iproute, iproute2, shadow-utils, shadow, util-linux, psmisc]
+    recommends: [iproute, iproute2, shadow-utils, shadow, util-linux, psmisc, openssh-clients]
     suggests: [drbdd]
     provides: [heartbeat]
     # The second has programs of these names at the same place, and rpm knows no diversion.
