@@ -57,6 +57,8 @@ share_network_settings() {
 	for file in /etc/hosts /etc/resolv.conf /etc/ssl/certs/ca-certificates.crt; do
 		[ ! -e $file ] || cmp -s $file "$root$file" || install -D -m 644 $file "$root$file"
 	done
+	# A host whose mirror is a snapshot accepts its expired lists.
+	! command -v apt-config >/dev/null || apt-config dump Acquire::Check-Valid-Until >"$root/etc/apt/apt.conf.d/host"
 }
 
 # add_packages downloads first. The packages' scripts then run without the host's network, processes and devices.

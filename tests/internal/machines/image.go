@@ -39,7 +39,7 @@ func NewServerImage(t testing.TB, debs []string, packages ...string) *System {
 	if Next() {
 		packages = slices.Concat(packages, nextPackages)
 	}
-	s := NewImage(t, slices.Concat([]string{"openssh-server", "dbus", "procps", "iputils-ping"}, packages)...)
+	s := NewImage(t, slices.Concat([]string{"openssh-server", "openssh-client", "bsdutils", "dbus", "procps", "iputils-ping"}, packages)...)
 	if len(debs) > 0 {
 		s.Install(debs...)
 	}

@@ -20,9 +20,9 @@ for tool in $tools; do coreutils ln -sf /usr/bin/coreutils "$(which "$tool")"; d
 ln -sf "$(which sudo-rs)" /usr/bin/sudo
 dd --version | grep uutils; sudo --version | grep sudo-rs
 useradd -m -p '*' -s /bin/bash ops
+printf '%s\n' 'Defaults secure_path="/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"' 'root ALL=(ALL:ALL) ALL' \
+	'ops ALL=(ALL:ALL) NOPASSWD: ALL' '@includedir /etc/sudoers.d' >/etc/sudoers
 mkdir -p /etc/sudoers.d
-[ -e /etc/sudoers ] || printf '%s\n' 'Defaults secure_path="/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"' 'root ALL=(ALL:ALL) ALL' '@includedir /etc/sudoers.d' >/etc/sudoers
-echo 'ops ALL=(ALL:ALL) NOPASSWD: ALL' >/etc/sudoers.d/ops
 printf '%s\n' 'AuthorizedKeysCommand /usr/bin/cat /root/.ssh/authorized_keys' 'AuthorizedKeysCommandUser root' \
 	'Match Address *,!192.0.2.100' 'PermitRootLogin no' >/etc/ssh/sshd_config.d/ops.conf
 printf '%s\n' 'Match localuser root' 'User ops' >/etc/ssh/ssh_config.d/ops.conf`
