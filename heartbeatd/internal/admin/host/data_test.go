@@ -106,15 +106,15 @@ func TestRetireAndReopen(t *testing.T) {
 }
 
 // diskTools take a file for a disk. wipefs sees nothing, as that of util-linux 2.40 does on a disk that drbdd has written.
-// dd cannot read directly, like that of uutils.
+// dd cannot read directly, like that of uutils. The flush of the disk "busy" times out.
 const diskTools = `wipefs() { :; }; udevadm() { :; }; rm() { :; }; timeout() { shift; "$@"; }
-blockdev() { [ "$1" = --flushbufs ] || stat -c %s "$2"; }
+blockdev() { case $* in '--flushbufs busy') return 124 ;; --getsize64*) stat -c %s "$2" ;; esac; }
 dd() { case $* in *iflag=direct* | if=bad*) echo "dd: I/O error" >&2; return 1 ;; esac; command dd "$@"; }`
 
 func TestOnlyABadDiskIsUnreadable(t *testing.T) {
 	dir := t.TempDir()
-	sh(t, dir, "truncate -s 1M good bad")
-	for disk, want := range map[string]string{"good": "", "bad": "dd: I/O error"} {
+	sh(t, dir, "truncate -s 1M good busy bad")
+	for disk, want := range map[string]string{"good": "", "busy": "", "bad": "dd: I/O error"} {
 		out := function(t, dir, "mirror", diskTools+"; drbdsetup() { :; }; drbdmeta() { :; }", "inspect 0 /dev/drbd0 "+disk+" "+disk+" internal")
 		if got := parseCopy(disks.Copy{}, out).ReadError; got != want {
 			t.Errorf("the %s disk has the error %q", disk, got)

@@ -31,7 +31,11 @@ each() { for call; do eval "$call"; done; }
 same_file() { [ -n "$1" ] && [ "$(readlink -m "$1")" = "$(readlink -m "$2")" ]; }
 
 # read_block DISK NUMBER prints 4 KiB from the disk, and not from the page cache. The dd of uutils cannot use iflag=direct.
-read_block() { timeout 10 blockdev --flushbufs "$1" && timeout 10 dd if="$1" bs=4096 skip="$2" count=1 status=none; }
+# The flush also writes out a mounted file system, so its timeout does not show that the disk is bad.
+read_block() {
+	timeout 10 blockdev --flushbufs "$1" || [ $? = 124 ] || return 1
+	timeout 10 dd if="$1" bs=4096 skip="$2" count=1 status=none
+}
 
 # has_metadata DISK: looks for the magic number of DRBD's super block, and sets $block to its place. Since util-linux 2.40,
 # wipefs and blkid overlook a super block that has drbdd's additional fields.
