@@ -26,7 +26,7 @@ func (h *Host) databases(ctx context.Context, group int) (d proof.Databases) {
 		return d
 	}
 	if _, err := h.observe(ctx, &h.observers[group].versions, r, &d); err != nil {
-		return proof.Databases{Partly: true}
+		return proof.Databases{Error: err.Error()}
 	}
 	return d
 }

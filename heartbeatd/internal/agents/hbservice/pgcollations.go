@@ -1,8 +1,10 @@
 package hbservice
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,21 +18,20 @@ import (
 
 // This file asks PostgreSQL which libraries sort its text, and which of their versions it has recorded.
 
-// These queries return "PROVIDER|RECORDED|ACTUAL" for each collation that a database uses. The columns of an index are in
-// pg_attribute too. Only PostgreSQL 15 and later record a version for a database's default.
+// These queries return "PROVIDER|RECORDED|ACTUAL|DATABASE". The columns of an index are in pg_attribute too. Only
+// PostgreSQL 15 and later record a version for a database's default. A default that needs no library has no provider.
 const (
 	sortsBytes       = `'^(C|POSIX|C[.].*)$'`
-	columnCollations = `SELECT concat(collprovider, '|', collversion, '|', pg_collation_actual_version(oid)) FROM pg_collation ` +
+	columnCollations = `SELECT concat(collprovider, '|', collversion, '|', pg_collation_actual_version(oid), '|', current_database()) FROM pg_collation ` +
 		`WHERE oid IN (SELECT attcollation FROM pg_attribute) AND (collprovider = 'i' OR collprovider = 'c' AND collcollate !~* ` + sortsBytes + `)`
-	ownDatabase    = ` FROM pg_database WHERE datname = current_database() AND `
-	collationsOf14 = columnCollations + ` UNION SELECT 'c||'` + ownDatabase + `datcollate !~* ` + sortsBytes
-	collationsOf15 = columnCollations + ` UNION SELECT concat(datlocprovider, '|', datcollversion, '|', pg_database_collation_actual_version(oid))` +
-		ownDatabase + `pg_database_collation_actual_version(oid) IS NOT NULL`
+	defaultsOf14 = `SELECT concat(CASE WHEN datcollate !~* ` + sortsBytes + ` THEN 'c' END, '|||', datname)` + usableDatabases
+	defaultsOf15 = `SELECT concat(CASE WHEN pg_database_collation_actual_version(oid) IS NOT NULL THEN datlocprovider END, '|', datcollversion, '|', ` +
+		`pg_database_collation_actual_version(oid), '|', datname)` + usableDatabases
 )
 
 const collationsLimit = 10 * time.Second
 
-var collationRow = regexp.MustCompile(`^([ci])\|([0-9.]{0,20})\|([0-9.]{0,20})$`)
+var collationRow = regexp.MustCompile(`(?s)^([a-z]?)\|([^|]{0,40})\|([^|]{0,40})\|(.+)$`)
 
 // Databases returns those of the installed versions on which the data of running resources depends.
 func Databases(ctx context.Context, host *audit.Host, runDir string, words []string) (d proof.Databases) {
@@ -38,17 +39,21 @@ func Databases(ctx context.Context, host *audit.Host, runDir string, words []str
 	defer cancel()
 	for _, word := range words {
 		installed := Installed(ctx, "/", []string{word}, Installation{})
-		d.Partly = d.Partly || installed.Error != "" && len(installed.Versions) == 0
+		if len(installed.Versions) == 0 {
+			d.Error = cmp.Or(d.Error, installed.Error)
+		}
 		if !services.Find(word).Instances {
 			d.Needs = appendNew(d.Needs, installed.Versions...)
 			continue
 		}
 		servers, err := postmasters(host, host.Instance(word), processes())
-		d.Partly = d.Partly || err != nil || len(servers) == 0
+		if err != nil || len(servers) == 0 {
+			d.Error = fmt.Sprintf("%s: %v", word, cmp.Or(err, errors.New("no server runs")))
+		}
 		memos := readMemo[map[int]postgresMemo](memoOf(runDir, word))
 		for _, s := range servers {
-			if s.phase() != nil {
-				d.Partly = true
+			if err := s.phase(); err != nil {
+				d.Error = fmt.Sprintf("%s %v", word, err)
 				continue
 			}
 			ask := s.asker(ctx)
@@ -63,28 +68,34 @@ func Databases(ctx context.Context, host *audit.Host, runDir string, words []str
 
 // addCollations assumes both libraries for a database that it cannot ask.
 func addCollations(d *proof.Databases, major string, installed []services.Version, ask func(database, query string) ([]string, error)) {
-	libraries, query := map[string]string{"c": services.Glibc, "i": services.ICUOf(major)}, collationsOf15
+	libraries, query := map[string]string{"c": services.Glibc, "i": services.ICUOf(major)}, defaultsOf15
 	if number, _ := strconv.Atoi(major); number < 15 {
-		query = collationsOf14
+		query = defaultsOf14
 	}
 	var used []string
-	names, err := ask("postgres", allDatabases)
-	for _, name := range names {
-		rows, failure := ask(name, query)
-		err = errors.Join(err, failure)
+	read := func(database, query, unread string) (names []string, _ error) {
+		rows, err := ask(database, query)
+		if err != nil {
+			used, d.Unread = append(used, libraries["c"], libraries["i"]), append(d.Unread, unread)
+		}
 		for _, row := range rows {
 			m := collationRow.FindStringSubmatch(row)
 			if m == nil {
 				continue
 			}
-			if used = append(used, libraries[m[1]]); m[2] != "" && m[3] != "" && m[2] != m[3] {
-				d.Outdated = appendNew(d.Outdated, proof.OutdatedCollation{Database: name, Recorded: m[2], Actual: m[3]})
+			used, names = append(used, libraries[m[1]]), append(names, m[4])
+			if libraries[m[1]] != "" && m[2] != "" && m[3] != "" && m[2] != m[3] {
+				d.Outdated = appendNew(d.Outdated, proof.OutdatedCollation{Database: m[4], Recorded: m[2], Actual: m[3]})
 			}
 		}
+		return names, err
 	}
-	if err != nil {
-		used = []string{libraries["c"], libraries["i"]}
-		d.Partly = d.Partly || len(names) == 0 && !errors.Is(err, errRefused)
+	names, err := read("postgres", query, proof.EveryDatabase)
+	if err != nil && !errors.Is(err, errRefused) {
+		d.Error = "PostgreSQL: " + err.Error()
+	}
+	for _, name := range names {
+		_, _ = read(name, columnCollations, name) // It notes a failure in d.
 	}
 	server := slices.IndexFunc(installed, func(v services.Version) bool { return !v.Sorts() && v.Number == major })
 	for i, v := range installed {

@@ -49,27 +49,29 @@ func TestInstalledVersions(t *testing.T) {
 func TestTheDataNeedsOnlyTheLibrariesThatSortIt(t *testing.T) {
 	installed := []services.Version{{Name: "postgres", Number: "15"}, {Name: services.Glibc, Number: "2.41"}, {Name: services.ICUOf("15"), Number: "72"},
 		{Name: "postgres", Number: "17"}, {Name: services.ICUOf("17"), Number: "76"}}
-	for _, c := range []struct{ major, rows, want string }{
-		{"15", "", "[postgres 15] []"},
-		{"17", "b|1|1", "[postgres 17] []"},
-		{"15", "c|2.41|2.41", "[postgres 15 glibc 2.41] []"},
-		{"15", "c||2.41", "[postgres 15 glibc 2.41] []"},
-		{"15", "c|2.36|2.41 i|153.120|153.120", "[postgres 15 glibc 2.41 ICU 72] [{shop 2.36 2.41}]"},
-		{"17", "i|153.120|153.128", "[postgres 17 ICU 76] [{shop 153.120 153.128}]"},
-		{"17", "refused", "[glibc 2.41 postgres 17 ICU 76] []"},
-		{"16", "c|2.41|2.41", "[] []"},
+	// Each answer is the rows of a query, or how it fails.
+	for _, c := range []struct{ major, defaults, columns, want string }{
+		{"15", "|||shop", "", `[postgres 15] [] [] ""`},
+		{"17", "b|1|1|shop", "", `[postgres 17] [] [] ""`},
+		{"15", "c|2.41|2.41|shop", "", `[postgres 15 glibc 2.41] [] [] ""`},
+		{"15", "c||2.41|shop", "", `[postgres 15 glibc 2.41] [] [] ""`},
+		{"15", "c|2.36|2.41|a|b", "i|153.120|153.120|a|b", `[postgres 15 glibc 2.41 ICU 72] [{a|b 2.36 2.41}] [] ""`},
+		{"17", "|||shop", "i|153.120|153.128|shop", `[postgres 17 ICU 76] [{shop 153.120 153.128}] [] ""`},
+		{"17", "c|2.36|2.41|shop", "refused", `[glibc 2.41 postgres 17 ICU 76] [{shop 2.36 2.41}] ["shop"] ""`},
+		{"17", "|||shop", "late", `[glibc 2.41 postgres 17 ICU 76] [] ["shop"] ""`},
+		{"17", "refused", "", `[glibc 2.41 postgres 17 ICU 76] [] [""] ""`},
+		{"17", "late", "", `[glibc 2.41 postgres 17 ICU 76] [] [""] "PostgreSQL: i/o timeout"`},
+		{"16", "c|2.41|2.41|shop", "", `[] [] [] ""`},
 	} {
 		var d proof.Databases
 		addCollations(&d, c.major, installed, func(_, query string) ([]string, error) {
-			switch {
-			case c.rows == "refused":
-				return nil, errRefused
-			case query == allDatabases:
-				return []string{"shop"}, nil
+			answer := map[string]string{defaultsOf15: c.defaults, columnCollations: c.columns}[query]
+			if err := map[string]error{"refused": errRefused, "late": os.ErrDeadlineExceeded}[answer]; err != nil {
+				return nil, err
 			}
-			return strings.Fields(c.rows), nil
+			return strings.Fields(answer), nil
 		})
-		if got := fmt.Sprint(d.Needs, " ", d.Outdated); got != c.want || d.Partly {
+		if got := fmt.Sprintf("%v %v %q %q", d.Needs, d.Outdated, d.Unread, d.Error); got != c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}

@@ -19,7 +19,9 @@ import (
 const (
 	databasesEvery = 10 * time.Minute
 	// repairLook is the pause while a database has a problem or does not answer.
-	repairLook  = 15 * time.Second
+	repairLook = 15 * time.Second
+	// answerTime is how long a server may leave the questions unanswered, as during a restart.
+	answerTime  = time.Minute
 	maxVersions = 6
 )
 
@@ -27,36 +29,65 @@ const (
 type Databases struct {
 	Needs    []services.Version
 	Outdated []OutdatedCollation
-	Partly   bool // A server has not answered.
+	Unread   []string // These databases have refused a login or a query, so Outdated may lack them.
+	Error    string   // A server has not answered, so Needs may lack its versions too.
+}
+
+// EveryDatabase stands in Databases.Unread for all of them.
+const EveryDatabase = ""
+
+// databaseMemory is what the probe of the databases keeps between its runs.
+type databaseMemory struct {
+	outdated    []OutdatedCollation
+	unreadSince time.Time // Each run since this time has left something unread.
 }
 
 // OutdatedCollation is a database whose indexes were sorted by another version of a library than the server uses.
 type OutdatedCollation struct{ Database, Recorded, Actual string }
 
 func (d Databases) judge(t *Tracker, p *Probe) finding {
-	if !d.Partly || p.needs == nil {
+	if d.Error == "" || p.needs == nil {
 		p.needs = d.Needs[:min(len(d.Needs), maxVersions)]
 	}
-	if len(d.Outdated) == 0 && d.Partly { // Nothing shows that it has been repaired.
-		return p.finding
-	} else if len(d.Outdated) == 0 {
+	m := &p.databases
+	if m.unreadSince = cmp.Or(m.unreadSince, t.now); d.Error == "" && len(d.Unread) == 0 {
+		m.unreadSince = time.Time{}
+	}
+	m.outdated = append(slices.DeleteFunc(m.outdated, d.settles), d.Outdated...)
+	if len(m.outdated) == 0 && d.Error != "" {
+		return unreadVersions(t, p, d.Error, answerTime)
+	} else if len(m.outdated) == 0 {
 		return finding{}
 	}
 	var names []string
-	for _, o := range d.Outdated {
+	for _, o := range m.outdated {
 		names = append(names, o.Database)
 	}
-	first := d.Outdated[0]
+	slices.Sort(names)
+	first := m.outdated[0]
 	return finding{kind: KindOldCollation, names: wording.Abridge(wording.OneLine(strings.Join(slices.Compact(names), ", ")), 100),
 		text: fmt.Sprintf("indexes on text in group %s may be wrong, because they were built with collation version %s and %s has %s; the databases are",
 			t.groups[p.Group].Label(), first.Recorded, t.node, first.Actual)}
 }
 
-func (d Databases) pause(_ time.Time, p *Probe) time.Duration {
-	if d.Partly || p.finding.kind != "" {
+// settles reports whether this run replaces what an earlier one has found.
+func (d Databases) settles(o OutdatedCollation) bool {
+	return slices.Contains(d.Outdated, o) || d.Error == "" && !slices.Contains(d.Unread, o.Database) && !slices.Contains(d.Unread, EveryDatabase)
+}
+
+// pause grows while logins are refused, because the server may log each one.
+func (d Databases) pause(now time.Time, p *Probe) time.Duration {
+	switch {
+	case p.finding.kind != "":
 		return repairLook
+	case len(d.Unread) > 0:
+		return min(max(now.Sub(p.databases.unreadSince), repairLook), databasesEvery)
 	}
 	return databasesEvery
+}
+
+func unreadVersions(t *Tracker, p *Probe, why string, grace time.Duration) finding {
+	return finding{kind: KindMissing, grace: grace, text: fmt.Sprintf("the database versions of group %s on %s cannot be read: %s", t.groups[p.Group].Label(), t.node, why)}
 }
 
 // Software is the Result for the database programs that a standby has installed.
@@ -70,7 +101,7 @@ func (s Software) judge(t *Tracker, p *Probe) finding {
 	if s.Error != "" && p.finding.kind == KindOtherVersion {
 		return p.finding
 	} else if s.Error != "" {
-		return finding{kind: KindMissing, grace: startTime, text: fmt.Sprintf("the database versions of group %s on %s cannot be read: %s", label, t.node, s.Error)}
+		return unreadVersions(t, p, s.Error, startTime)
 	}
 	p.compared = p.began
 	for _, need := range t.entryOf(t.now, p.owner, p.Group).needs {

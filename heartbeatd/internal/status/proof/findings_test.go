@@ -153,6 +153,41 @@ func TestOnlyAVersionThatTheDataNeedsStopsASwitchover(t *testing.T) {
 	}
 }
 
+func TestVersionsThatCannotBeReadAreNotOK(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	p.databases = proof.Databases{Error: "timeout"}
+	p.run(5)
+	if got := p.run(40); got != health.OK {
+		t.Errorf("a short failure is %s", got)
+	}
+	p.run(40)
+	p.want(t, health.Warning, "database versions of group db0 on a cannot be read: timeout")
+	p.databases = proof.Databases{Unread: []string{proof.EveryDatabase}} // An administrator may forbid the login.
+	p.run(20)
+	p.want(t, health.OK, "")
+	before := p.runs[proof.OfDatabases]
+	if p.run(3600); p.runs[proof.OfDatabases]-before > 12 {
+		t.Errorf("a refused login was tried %d times in an hour", p.runs[proof.OfDatabases]-before)
+	}
+}
+
+func TestAnOutdatedCollationEndsOnlyWhenItsDatabaseIsRead(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	p.databases = proof.Databases{Unread: []string{proof.EveryDatabase}} // The first login has not happened yet.
+	p.run(5)
+	p.databases = proof.Databases{Outdated: []proof.OutdatedCollation{{Database: "shop", Recorded: "2.36", Actual: "2.41"}}}
+	p.run(20)
+	p.want(t, health.Warning, "the databases are: shop")
+	for _, d := range []proof.Databases{{Unread: []string{"shop"}}, {Unread: []string{proof.EveryDatabase}}, {Error: "timeout"}} {
+		p.databases = d
+		p.run(100)
+		p.want(t, health.Warning, "the databases are: shop")
+	}
+	p.databases = proof.Databases{Unread: []string{"other"}}
+	p.run(20)
+	p.want(t, health.OK, "")
+}
+
 func TestDoubtfulFilesStayOK(t *testing.T) {
 	p := newPair(proof.Plan{Enabled: true}, 1)
 	p.run(5)

@@ -56,16 +56,17 @@ type Probe struct {
 	since    time.Time // Each run since this time has had a finding.
 	shown    bool      // The finding has lasted long enough to be a problem.
 
-	address  netip.Addr
-	ports    []netip.AddrPort
-	queues   map[netip.AddrPort]int
-	settings uint32
-	sockets  uint32  // This is Listeners.Stamp.
-	damage   finding // It comes on top of any other finding about a file system.
-	routes   Routes
-	data     dataMemory
-	needs    []services.Version
-	compared time.Time // The last run that has compared the versions began at this time.
+	address   netip.Addr
+	ports     []netip.AddrPort
+	queues    map[netip.AddrPort]int
+	settings  uint32
+	sockets   uint32  // This is Listeners.Stamp.
+	damage    finding // It comes on top of any other finding about a file system.
+	routes    Routes
+	data      dataMemory
+	databases databaseMemory
+	needs     []services.Version
+	compared  time.Time // The last run that has compared the versions began at this time.
 }
 
 // finding is what one run of a probe has found. The zero value is a pass.
