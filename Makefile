@@ -301,11 +301,11 @@ docs:
 	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./heartbeatd/internal/status/problem ./heartbeatd/internal/status/overview ./heartbeatd/internal/admin/verbs
 	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./tests/docs
 
-# playground: the machines of the recipes, for a person. WITH names more packages of the distribution.
+# playground: the machines of the recipes, for a person. WITH names more packages, and MIRROR the releases that apt can reach.
 MINUTES = 60
 playground: $(if $(filter bucket,$(WITH)),stores)
 	@flock Makefile go test -c -o bin/playground.test ./tests/install
-	@exec $(SYSTEM) -C tests/install INSTALL_SYSTEMD=1 PLAYGROUND_MINUTES=$(MINUTES) PLAYGROUND_WITH='$(WITH)' \
+	@exec $(SYSTEM) -C tests/install INSTALL_SYSTEMD=1 PLAYGROUND_MINUTES=$(MINUTES) PLAYGROUND_WITH='$(WITH)' PLAYGROUND_MIRROR='$(MIRROR)' \
 		../../bin/playground.test -test.run '^TestPlayground$$'
 
 # pacemaker: that of the distribution runs drbdd on two machines. Only they see it; nothing of it is installed.

@@ -37,6 +37,9 @@ func longevity(page, client string, outages int, r recipe) recipe {
 			l.startClient(page, client)
 			l.awaitCommit(page)
 		}
+		if strings.Contains(b.Text(), "CONNECTION LIMIT 0") { // The way back has ended the last outage.
+			l.awaitCommit(page)
+		}
 		if strings.HasPrefix(b.Text(), "hb disk grow") && !growsOnline() {
 			b.Lines = slices.Concat([]string{"hb stop postgresql -y"}, b.Lines, []string{"hb start postgresql -y"})
 		}

@@ -29,7 +29,7 @@ $M event serv-a loses power     makes something happen to the hardware. Join sev
 %s
 
 Except with libvirt, a network manager configures the nodes, and eth1 is a direct cable that has no carrier while the peer is off.
-reboot and poweroff work. apt-get cannot download anything: name the packages that you need with WITH=.
+reboot and poweroff work. Name the packages that you need with WITH=. apt-get can download only from the releases in MIRROR=.
 The playground ends at %s, on Ctrl-C, or with: kill %d
 `
 
@@ -59,7 +59,14 @@ func TestPlayground(t *testing.T) {
 	} else if slices.Contains(packages, "network-manager") {
 		options.Manager = machines.NM
 	}
-	f := machines.NewSite(t, freshImage(t, packages...), options)
+	image, suites := freshImage(t, packages...), strings.Fields(os.Getenv("PLAYGROUND_MIRROR"))
+	if len(suites) > 0 {
+		image.UseMirror(suites...)
+	}
+	f := machines.NewSite(t, image, options)
+	if len(suites) > 0 {
+		f.AddMirror()
+	}
 	if guest >= 0 {
 		libvirtHosts(&fresh{f, t})
 		fmt.Printf("Both nodes have the bridge br0, and serv-a runs the guest web. The client reaches it with: curl http://%s/\n", guestAddress)

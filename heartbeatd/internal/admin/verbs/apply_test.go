@@ -306,6 +306,18 @@ func TestTheBaselineOutranksTheTimesOfFiles(t *testing.T) {
 	})
 }
 
+func TestANewFileIsNotARemovalWithoutABaseline(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		for _, n := range w.Nodes {
+			delete(n.Files, host.HistoryDir+"/services.json")
+		}
+		w.Nodes["b"].Touched = []string{"/etc/web/new"}
+		rewrite(w, "a", "/etc/web/new", "", "edited\n")
+		hb(t, w, "a", "apply -y")
+		wantText(t, w, "ab", "/etc/web/new", "edited", true)
+	})
+}
+
 func TestUndoDiscardsAnEditOfAService(t *testing.T) {
 	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
 		before := w.State()
