@@ -72,6 +72,8 @@ type Answers struct {
 	Encrypt   bool // the mirror uses TLS
 	NoEncrypt bool // the operator wants none, so support for it is not detected
 
+	unicast map[string][]netip.Addr // These links reach the nodes only at these addresses.
+
 	namedDirs bool // The operator has named the data directories.
 	noAddress bool // The operator wants no virtual IP, so the cluster may begin without a group.
 }

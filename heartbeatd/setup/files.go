@@ -55,11 +55,11 @@ func (a *Answers) haCf() string {
 	t.line("logfacility local0")
 	settings := a.settings()
 	t.write(settings, "keepalive", "warntime", "deadtime", "initdead")
-	for i, l := range a.Links {
+	for i, line := range a.media() {
 		if i == 0 {
-			t.explained(a.medium(l), "heartbeat link; with two, one broken cable cannot split the cluster")
+			t.explained(line, "heartbeat link; with two, one broken cable cannot split the cluster")
 		} else {
-			t.line("%s", a.medium(l))
+			t.line("%s", line)
 		}
 	}
 	t.explained("auto_failback off", "no failback when the preferred node returns")

@@ -19,6 +19,14 @@ func LinkLine(link string, ipv6 bool, port int) string {
 	return "bcast " + link
 }
 
+// UnicastLine returns the line of ha.cf that sends heartbeats to one node. That node ignores it.
+func UnicastLine(link string, to netip.Addr) string {
+	if to.Is6() {
+		return "ucast6 " + link + " " + to.WithZone("").String()
+	}
+	return "ucast " + link + " " + to.String()
+}
+
 // PingLine returns the line of ha.cf for a gateway. It has an effect only together with IPFailLine.
 func PingLine(gateway netip.Addr) string {
 	line := "ping " + gateway.String()

@@ -169,7 +169,7 @@ func parseFacts(out string, q Inquiry) storage.Facts {
 	lists := map[string]*[]string{
 		"missing": &f.Missing, "program": &f.Programs, "other-resource": &f.Mirror.Others, "mirror-mounted": &f.Mirror.MountedOn,
 		"disk-user": &f.Disk.Users, "signature": &f.Disk.Signatures, "outside": &f.Data.Outside, "obstacle": &f.Data.Obstacles,
-		"admits": &f.Firewall.Admits,
+		"admits": &f.Firewall.Admits, "drops": &f.Firewall.Drops,
 	}
 	properties := map[string][]string{} // by the index of the service
 	for line := range strings.Lines(out) {

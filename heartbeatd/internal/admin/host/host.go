@@ -11,6 +11,7 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/linktrial"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/remote"
 )
@@ -66,6 +67,8 @@ type Local interface {
 	WriteForOperator(ctx context.Context, path string, data []byte) error
 	// Alert delivers an alert to the receivers in haext.cf, in place of the daemon. It fails unless all have got it.
 	Alert(ctx context.Context, a cluster.Alert) error
+	// TryLinks runs all parts of a trial at the same time, and returns their results in the same order.
+	TryLinks(ctx context.Context, trials []LinkTrial) ([]linktrial.Result, error)
 	// PeerAddresses returns the known addresses of the peers, so that the verbs work without DNS.
 	PeerAddresses() []string
 	// Lock takes the lock of the verbs on this machine until release is called or the process ends. If another process

@@ -45,6 +45,7 @@ type Site interface {
 // Surroundings are the facts from which hb init takes its defaults.
 type Surroundings struct {
 	Interfaces []Interface  // These are up, can broadcast, and do not belong to containers or tunnels.
+	Tunnels    []Interface  // These are the other ones that are up, apart from the loopback.
 	Gateways   []netip.Addr // These are the default gateways, those of IPv4 first.
 
 	Systemd, Mailer bool
@@ -63,8 +64,8 @@ func (l *local) Surroundings() Surroundings {
 	s := Surroundings{Systemd: l.Exists("/run/systemd/system"), Mailer: slices.ContainsFunc(config.MailPrograms, sysenv.Executable)}
 	all, _ := net.Interfaces()
 	for _, i := range all {
-		const up = net.FlagUp | net.FlagRunning | net.FlagBroadcast
-		if i.Flags&up != up || i.Flags&net.FlagLoopback != 0 || slices.ContainsFunc(innerLinks, func(p string) bool { return strings.HasPrefix(i.Name, p) }) {
+		const up = net.FlagUp | net.FlagRunning
+		if i.Flags&up != up || i.Flags&net.FlagLoopback != 0 {
 			continue
 		}
 		link := Interface{Name: i.Name}
@@ -74,7 +75,11 @@ func (l *local) Surroundings() Surroundings {
 				link.Addresses = append(link.Addresses, p)
 			}
 		}
-		s.Interfaces = append(s.Interfaces, link)
+		if i.Flags&net.FlagBroadcast == 0 || slices.ContainsFunc(innerLinks, func(p string) bool { return strings.HasPrefix(i.Name, p) }) {
+			s.Tunnels = append(s.Tunnels, link)
+		} else {
+			s.Interfaces = append(s.Interfaces, link)
+		}
 	}
 	for _, family := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
 		routes, _ := netlink.RouteList(nil, family)

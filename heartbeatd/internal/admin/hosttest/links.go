@@ -4,6 +4,11 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/linktrial"
 )
 
 // LinkTo takes an address, or the name of a machine, which stands for the address of its eth0.
@@ -32,5 +37,34 @@ func (h *twin) PortIsClosed(ctx context.Context, target netip.AddrPort) (bool, e
 			}
 		}
 		return false, nil
+	})
+}
+
+func (h *twin) TryLinks(ctx context.Context, trials []host.LinkTrial) ([]linktrial.Result, error) {
+	return get(ctx, h, "TryLinks", func() (results []linktrial.Result, _ error) {
+		for _, to := range trials {
+			result := linktrial.Result{InUse: h.Nodes[to.Plan.Node].Daemon != nil}
+			for _, from := range trials {
+				for _, open := range to.Plan.Media {
+					if slices.ContainsFunc(from.Plan.Media, func(m config.MediaSpec) bool {
+						return h.carries(h.Nodes[from.Plan.Node], m, h.Nodes[to.Plan.Node], open.Link)
+					}) {
+						result.Arrivals = append(result.Arrivals, linktrial.Arrival{From: from.Plan.Node, Link: open.Link})
+					}
+				}
+			}
+			results = append(results, result)
+		}
+		return results, nil
+	})
+}
+
+// carries reports whether what one node sends through a medium arrives on a link of another.
+func (w *World) carries(from *Node, m config.MediaSpec, to *Node, link string) bool {
+	return from != to && !slices.Contains(to.Filtered, link) && slices.ContainsFunc(to.Links[link], func(p netip.Prefix) bool {
+		if strings.HasPrefix(m.Kind, "ucast") {
+			return p.Addr() == m.Addr
+		}
+		return !w.NoBroadcasts && slices.ContainsFunc(from.Links[m.Link], p.Overlaps)
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
@@ -15,7 +16,11 @@ import (
 func (h *twin) Surroundings() host.Surroundings {
 	s := host.Surroundings{Systemd: true, Gateways: h.Gateways}
 	for _, name := range sortedKeys(h.Links) {
-		s.Interfaces = append(s.Interfaces, host.Interface{Name: name, Addresses: h.Links[name]})
+		if link := (host.Interface{Name: name, Addresses: h.Links[name]}); strings.HasPrefix(name, "wg") {
+			s.Tunnels = append(s.Tunnels, link)
+		} else {
+			s.Interfaces = append(s.Interfaces, link)
+		}
 	}
 	return s
 }

@@ -32,6 +32,8 @@ type World struct {
 	ResyncTime time.Duration
 	// NoOutdater leaves the disk of a disconnected standby UpToDate, as in a cluster without dopd.
 	NoOutdater bool
+	// NoBroadcasts makes all networks drop broadcasts and multicasts.
+	NoBroadcasts bool
 	// Compared lists the files whose difference heartbeat reports.
 	Compared []string
 	// Hb runs hb on a node for RunVerb. Commands are the scripts that RunCommand knows.

@@ -130,7 +130,7 @@ func (c *Cluster) missingHeartbeats(ctx context.Context) string {
 			heard := func(o cluster.NodeView) bool { return o.Name == peer && (o.Status == "up" || o.Status == "active") }
 			if peer != node.Name && !slices.ContainsFunc(v.Nodes, heard) {
 				return fmt.Sprintf("%s: heartbeats do not pass between this node and %s; allow UDP port 694 in the firewalls of all nodes. "+
-					"If the network drops broadcasts, replace bcast with ucast in ha.cf and run ha_propagate", node.Name, peer)
+					`If the network drops broadcasts, replace bcast in ha.cf by one line "ucast INTERFACE ADDRESS" for each node, and run ha_propagate`, node.Name, peer)
 			}
 		}
 	}

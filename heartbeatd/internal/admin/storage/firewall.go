@@ -2,6 +2,7 @@ package storage
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 type Firewall struct {
 	Name   string   // It is empty if neither is active.
 	Admits []string // Each is PORT/PROTOCOL, FIRST-LAST/PROTOCOL, or "any".
+	Drops  []string // These rules and policies of nftables or iptables drop or reject incoming packets, whatever manages them.
 }
 
 // Port is a port on which a node listens.
@@ -69,6 +71,17 @@ func (f Firewall) Obstacle(ports ...Port) (problem, remedy string) {
 		remedy = "firewall-cmd --permanent --add-port=" + strings.Join(blocked, " --add-port=") + " && firewall-cmd --reload"
 	}
 	return f.Name + " blocks port " + strings.Join(blocked, " and "), "run there: " + remedy
+}
+
+// Suspect returns the end of a sentence that names the rule that probably blocks a port, or "".
+func (f Firewall) Suspect(p Port) string {
+	forPort := regexp.MustCompile(fmt.Sprintf(`\b%s\b.*dports?\b.*\b%d\b`, p.Protocol, p.Number))
+	for _, matches := range []func(string) bool{forPort.MatchString, func(rule string) bool { return !strings.Contains(rule, "dport") }} {
+		if n := slices.IndexFunc(f.Drops, matches); n >= 0 {
+			return fmt.Sprintf(", and this node's firewall has %.200q", strings.ReplaceAll(f.Drops[n], ";", ""))
+		}
+	}
+	return ""
 }
 
 // firewall names the replication port only if the probe of the peer has failed, because one direction is enough for a mirror.

@@ -14,7 +14,7 @@ func TestFirewallRemedy(t *testing.T) {
 		"firewalld 1-1024/udp 7788/tcp": "firewall-cmd --permanent --add-port=7789/tcp && firewall-cmd --reload",
 	} {
 		words := strings.Split(rules, " ")
-		if _, got := (Firewall{words[0], words[1:]}).Obstacle(Port{694, "udp"}, Port{7789, "tcp"}); strings.TrimPrefix(got, "run there: ") != want {
+		if _, got := (Firewall{Name: words[0], Admits: words[1:]}).Obstacle(Port{694, "udp"}, Port{7789, "tcp"}); strings.TrimPrefix(got, "run there: ") != want {
 			t.Errorf("%s: got %q, want %q", rules, got, want)
 		}
 	}

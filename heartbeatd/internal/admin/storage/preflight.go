@@ -214,6 +214,9 @@ func (p *preflight) network(n int) {
 	}
 	for _, why := range f.Unreachable {
 		problem, remedy, _ := strings.Cut(why, "; ")
+		if n > 0 && f.Firewall.Name == "" { // The first node has only the gateway here.
+			problem += f.Firewall.Suspect(Port{p.Job.Port(), "tcp"})
+		}
 		p.refuse(n, problem, remedy)
 	}
 }

@@ -169,3 +169,60 @@ func TestInitRemembersAnswers(t *testing.T) {
 		}
 	})
 }
+
+func setLinks(n *hosttest.Node, links string) {
+	clear(n.Links)
+	for word := range strings.FieldsSeq(links) {
+		name, address, _ := strings.Cut(word, "=")
+		n.Links[name] = []netip.Prefix{netip.MustParsePrefix(address)}
+	}
+}
+
+var mediumLine = regexp.MustCompile(`(?m)^.cast[^#\n]*`)
+
+func TestInitChoosesMediaThatWork(t *testing.T) {
+	const plain = "init --apply -y --node=a=192.0.2.11 --node=b=192.0.2.12 --service=db --disk=/dev/sdb --vip=none"
+	for _, c := range []struct {
+		a, b       string // These are the nodes' interfaces.
+		broadcasts bool
+		want       string // This is in the ha.cf of b.
+	}{
+		{"eth0=192.0.2.11/24", "eth0=192.0.2.12/24", true, "bcast eth0"},
+		{"eth0=192.0.2.11/24", "ens3=192.0.2.12/24", false, "ucast ens3 192.0.2.11 ucast ens3 192.0.2.12"},
+		{"eth0=192.0.2.11/24 eth1=10.0.0.1/24", "eth0=192.0.2.12/24 eth1=10.0.0.2/24", false, "ucast eth0 192.0.2.11 ucast eth0 192.0.2.12 ucast eth1 10.0.0.1 ucast eth1 10.0.0.2"},
+		{"eth0=203.0.113.5/32 eth1=192.0.2.11/32", "eth1=198.51.100.7/32 eth0=192.0.2.12/32", true, "ucast eth0 192.0.2.11 ucast eth0 192.0.2.12"},
+		{"eth0=203.0.113.5/24 wg0=192.0.2.11/24", "eth0=198.51.100.7/24 wg0=192.0.2.12/24", true, "ucast wg0 192.0.2.11 ucast wg0 192.0.2.12"},
+	} {
+		inBubble(t, servers, func(t *testing.T, w *hosttest.World) {
+			setLinks(w.Nodes["a"], c.a)
+			setLinks(w.Nodes["b"], c.b)
+			w.NoBroadcasts = !c.broadcasts
+			said := hb(t, w, "a", plain)
+			if got := strings.Join(strings.Fields(strings.Join(mediumLine.FindAllString(w.Nodes["b"].Files[hosttest.Dir+"/ha.cf"], -1), " ")), " "); got != c.want {
+				t.Errorf("%+v: got %q", c, got)
+			}
+			if one := !strings.Contains(c.a, "10.0.0.1"); strings.Contains(said, "only one network") != one {
+				t.Errorf("%+v: hb has said %s", c, said)
+			}
+		})
+	}
+}
+
+func TestInitRefusesADeadLinkWhileTheServiceRuns(t *testing.T) {
+	for want, prepare := range map[string]func(*testing.T, *hosttest.World) string{
+		`b: the heartbeats that a sends on eth1 do not arrive, and this node's firewall has "udp dport { 694, 695 } drop"`: func(_ *testing.T, w *hosttest.World) string {
+			w.Nodes["b"].Filtered = []string{"eth1"}
+			w.Nodes["b"].FirewallRules.Drops = []string{"hook input priority 0; policy drop;", "udp dport 6940 drop", "tcp dport 694 drop", "udp dport { 694, 695 } drop"}
+			return initA + initB + initDB
+		},
+		`use one line "ucast eth0 ADDRESS"`: func(t *testing.T, w *hosttest.World) string {
+			w.NoBroadcasts = true
+			hb(t, w, "a", strings.Replace(initA, "--apply ", "", 1)+initB+initDB)
+			return "init --apply -y"
+		},
+	} {
+		inBubble(t, servers, func(t *testing.T, w *hosttest.World) {
+			refused(t, w, "a", prepare(t, w), want)
+		})
+	}
+}

@@ -148,7 +148,8 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 			return err
 		}
 	}
-	if conf, err := set.Config(i.Env()); err == nil { // Foresee reports the errors.
+	conf, invalid := set.Config(i.Env()) // Foresee reports the errors.
+	if invalid == nil {
 		s.Job.Provided, s.Job.HeartbeatPorts = storage.Provided(conf), storage.HeartbeatPorts(conf.HA)
 		for _, w := range conf.Ext.Same {
 			s.Job.Same = append(s.Job.Same, w.Text)
@@ -170,7 +171,11 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 		}
 		i.peerFiles[node], refusals = files.Set{config.HACfName: own[config.HACfName]}, append(refusals, more...)
 	}
-	return storage.Refuse(refusals)
+	if invalid != nil {
+		return storage.Refuse(refusals)
+	}
+	more, err := i.linkRefusals(ctx, s, conf.HA)
+	return cmp.Or(storage.Refuse(append(refusals, more...)), err)
 }
 
 // dropUnknownSettings removes the lines of design.Recent that a peer would refuse from the new files.

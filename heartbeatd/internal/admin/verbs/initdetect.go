@@ -28,33 +28,57 @@ func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
 		}
 		a.Encrypt = supports.TLS
 	}
-	for _, link := range heartbeatLinks(i.site.Interfaces, a.Nodes) {
-		addLink(a, link.Name, link.Addresses[0].Addr())
-	}
-	if len(a.Links) == 0 && !a.HasMedia() {
-		addLink(a, "eth0", a.Nodes[0].Addr)
-		directive := "bcast"
-		if len(a.Links6) > 0 {
-			directive = "mcast6"
-		}
-		i.Printf("Note: this machine has none of the nodes' addresses, so eth0 is a guess. Check the %s line in ha.cf.", directive)
-	}
+	i.detectLinks(a)
 	if err := i.detectPausable(ctx, a); err != nil {
 		return err
 	}
-	if a.Disk != "" && (i.apply || i.offers() && i.Here.IsRoot() && i.site.Systemd) && i.Local == a.Nodes[0].Name && i.reach(ctx, a.Job()) == nil { // The preflight reports a failed login.
+	reached := (i.apply || i.offers() && i.Here.IsRoot() && i.site.Systemd) && i.Local == a.Nodes[0].Name && i.reach(ctx, a.Job()) == nil // The preflight reports a failed login.
+	if reached && a.Disk != "" {
 		if err := i.nameDisks(ctx, a); err != nil {
 			return err
 		}
 	}
-	if !i.apply { // The same options must then give the same files on every node and in every run.
+	if i.apply { // Otherwise the same options must give the same files on every node and in every run.
+		if gateway := i.gatewayOf(a); gateway.IsValid() && !a.Gateway.IsValid() && !a.NoGateway && i.Here.AnswersPing(gateway) {
+			a.Gateway = gateway
+			i.Printf(defaultGatewayNote, gateway)
+		}
+		if err := i.addManagementLinks(ctx, a); err != nil {
+			return err
+		}
+	}
+	if !reached || a.HasMedia() {
 		return nil
 	}
-	if gateway := i.gatewayOf(a); gateway.IsValid() && !a.Gateway.IsValid() && !a.NoGateway && i.Here.AnswersPing(gateway) {
-		a.Gateway = gateway
-		i.Printf(defaultGatewayNote, gateway)
+	return i.chooseMedia(ctx, a)
+}
+
+// detectLinks uses unicast where a broadcast cannot reach the peer.
+func (i *initializing) detectLinks(a *setup.Answers) {
+	for _, link := range heartbeatLinks(i.site.Interfaces, a.Nodes) {
+		addLink(a, link.Name, link.Addresses[0].Addr())
+		if named := namedAddresses(a.Nodes, link.Addresses); routed(named, link.Addresses) {
+			a.UseUnicast(link.Name, named)
+		}
 	}
-	return i.addManagementLinks(ctx, a)
+	for _, link := range i.site.Tunnels {
+		if named := namedAddresses(a.Nodes, link.Addresses); named != nil {
+			addLink(a, link.Name, named[0])
+			a.UseUnicast(link.Name, named)
+		}
+	}
+	if len(a.Links) > 0 || a.HasMedia() {
+		return
+	}
+	first, directive := a.Nodes[0].Addr, "bcast"
+	if addLink(a, "eth0", first); first.Is6() {
+		directive = "mcast6"
+	}
+	if named := namedAddresses(a.Nodes, []netip.Prefix{netip.PrefixFrom(first, first.BitLen())}); routed(named, nil) {
+		a.UseUnicast("eth0", named)
+		directive = "ucast"
+	}
+	i.Printf("Note: this machine has none of the nodes' addresses, so eth0 is a guess. Check the %s line in ha.cf.", directive)
 }
 
 func (i *initializing) detectPausable(ctx context.Context, a *setup.Answers) (err error) {
@@ -163,6 +187,9 @@ func (i *initializing) warnOfGaps(a *setup.Answers) {
 	}
 	if a.Disk != "" && len(a.Nodes) == 1 && !a.Nodes[0].Replication.IsValid() {
 		i.Printf("Note: the mirror will replicate over the clients' network. For a separate link, give --replication now.")
+	}
+	if text := a.OneNetwork(); text != "" {
+		i.Printf("Note: %s", text)
 	}
 	for _, text := range a.Unknowns() {
 		i.Printf("Warning: %s", text)

@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/report"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/backup/demand"
+	"example.org/classicha.git/heartbeatd/internal/linktrial"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
 )
@@ -71,6 +72,8 @@ func (p Program) Main(args []string) int {
 		return code
 	case args[0] == "--ask" && len(args) > 1:
 		return p.exit("hb", host.ServeAsk(p.Out, args[1], args[2:]))
+	case args[0] == linktrial.Option && len(args) == 2:
+		return p.exit("hb", linktrial.Serve(p.Out, args[1]))
 	case args[0] == "--record-demand" && len(args) > 2:
 		return p.exit("hb", demand.Store(context.Background(), p.Dir, args[1], args[2:]))
 	case args[0] == "help" && len(args) > 1:

@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -35,7 +36,7 @@ func (c *call) linksOn(ctx context.Context, node string, ha *config.HA) (names l
 			continue
 		}
 		networks := storage.LinkAddresses(slices.DeleteFunc(slices.Clone(ours[m.Link]), func(p netip.Prefix) bool { return p.Addr().Is6() != strings.HasSuffix(m.Kind, "6") }))
-		name := linkInto(networks, theirs, m.Link)
+		name := cmp.Or(linkWithTarget(ha, m.Link, theirs), linkInto(networks, theirs, m.Link))
 		switch {
 		case name != "" || m.Kind == "bcast":
 		case len(theirs[m.Link]) > 0:
@@ -49,6 +50,18 @@ func (c *call) linksOn(ctx context.Context, node string, ha *config.HA) (names l
 		names[m.Link] = name
 	}
 	return names, theirs, nil
+}
+
+// linkWithTarget returns the interface that has the address of a ucast line of a link, or "".
+func linkWithTarget(ha *config.HA, link string, addresses map[string][]netip.Prefix) string {
+	for _, m := range ha.Media {
+		for _, name := range slices.Sorted(maps.Keys(addresses)) {
+			if m.Link == link && slices.ContainsFunc(addresses[name], func(p netip.Prefix) bool { return p.Addr() == m.Addr }) {
+				return name
+			}
+		}
+	}
+	return ""
 }
 
 // linkInto returns an interface that has an address in one of the networks, or "".

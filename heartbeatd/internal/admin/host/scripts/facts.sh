@@ -32,6 +32,15 @@ firewall() {
 		fact firewall ufw
 		{ iptables -w 5 -S && ip6tables -w 5 -S; } 2>/dev/null | ufw_admits | facts admits
 	fi
+	dropping_rules | facts drops
+}
+
+# dropping_rules prints those for a port, and the policies for input. nft also lists the rules of iptables-nft.
+dropping_rules() {
+	{ timeout 5 nft -n list ruleset || iptables -w 5 -S; } 2>/dev/null | awk '
+		$1 == "table" { table = $2 " " $3 }
+		$1 == "chain" { place = "chain " table " " $2 ": " }
+		/dport.*(drop|reject|DROP|REJECT)|hook input.*policy drop|^-P INPUT DROP/ { sub(/^[ \t]+/, ""); print place $0 }' | head -n 200
 }
 
 # firewalld_admits ZONES: a rich rule, a direct rule or a policy of the operator may admit anything.

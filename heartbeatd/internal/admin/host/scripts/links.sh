@@ -11,3 +11,5 @@ port_is_closed() {
 	# shellcheck disable=SC2016 # bash expands the arguments.
 	! LC_ALL=C bash -c 'exec 3<>"/dev/udp/$1/$2" && echo >&3 && read -r -t 2 <&3' probe "$1" "$2" 2>&1 | grep -q 'Connection refused' || echo yes
 }
+
+try_links() { heartbeatd hb "$@"; }
