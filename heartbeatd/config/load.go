@@ -42,6 +42,7 @@ type Config struct {
 	Backups []Backup
 
 	RunsEverywhere []string // words of haresources that haext.cf allows on all nodes
+	AtNode         []string // words of haresources that reachable_at_node names
 }
 
 // Load parses all files. The findings of all of them are returned; whether the
@@ -86,7 +87,9 @@ func Load(files Files, env Env) (*Config, Findings) {
 			all = append(all, checkDrills(c.Ext, c.Resources)...)
 			c.Monitors, fs = resolveMonitors(c.Ext, c.Resources, c.HA.Nodes)
 			all = append(all, fs...)
-			c.RunsEverywhere, fs = resolveRunsEverywhere(c.Ext, c.Resources)
+			c.RunsEverywhere, fs = resolveResources("runs_everywhere", c.Ext.RunsEverywhere, c.Resources)
+			all = append(all, fs...)
+			c.AtNode, fs = resolveResources(AtNode, c.Ext.AtNode, c.Resources)
 			all = append(all, fs...)
 			c.Announcements, fs = resolveAnnouncements(c.Ext, c.Resources, c.HA.Nodes)
 			all = append(all, fs...)

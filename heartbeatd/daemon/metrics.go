@@ -2,7 +2,11 @@ package daemon
 
 import (
 	"context"
+	"sync"
+	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/hlog"
@@ -16,6 +20,7 @@ func (d *Daemon) serveMetrics() {
 	if address == "" {
 		return
 	}
+	views := nextView{ask: func() cluster.View { return d.askView(d.loop.Context()) }}
 	p := page.Page{Address: address, Server: httppage.Serve, Index: &page.Page{Text: d.status.Page(d.loop)},
 		Text: func(ctx context.Context) string {
 			v, err := d.freshView(ctx)
@@ -23,6 +28,10 @@ func (d *Daemon) serveMetrics() {
 				return metrics.Down()
 			}
 			return metrics.Text(v, resource.AgentOf)
+		},
+		Active: func(group string) (string, bool) {
+			answer := overview.ActiveHere(views.get(), group)
+			return string(answer), answer == overview.Active
 		},
 		Log: func(warn bool, text string) {
 			level := hlog.Info
@@ -32,4 +41,28 @@ func (d *Daemon) serveMetrics() {
 			d.log.Log(level, text)
 		}}
 	d.loop.Go(func() { p.Serve(d.loop.Context()) })
+}
+
+// viewEvery keeps the clients of the status port from occupying the loop.
+const viewEvery = 20 * time.Millisecond
+
+// nextView shares one View among all who were waiting when it was requested. An older one could make both nodes look active.
+type nextView struct {
+	ask func() cluster.View
+
+	mu    sync.Mutex
+	asked time.Time
+	view  cluster.View
+}
+
+func (n *nextView) get() cluster.View {
+	arrived := time.Now()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !n.asked.After(arrived) {
+		time.Sleep(viewEvery - time.Since(n.asked))
+		n.asked = time.Now()
+		n.view = n.ask()
+	}
+	return n.view
 }

@@ -6,7 +6,10 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/internal/metrics/metricstest"
@@ -52,7 +55,19 @@ func TestMetricsPage(t *testing.T) {
 		return page("ha_cluster_pacemaker_nodes", "node", "node2", "status", "online") == 1 &&
 			page("ha_cluster_pacemaker_resources", "group", "Rsc::b", "node", "node2", "status", "active") == 1
 	})
+	active := func(group string) int {
+		r, err := client.Get("http://" + address + "/active/" + group)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = r.Body.Close()
+		return r.StatusCode
+	}
+	if own, other, unknown := active("Rsc::a"), active("Rsc::b"), active("x/y"); own != 200 || other != 503 || unknown != 503 {
+		t.Errorf("/active answers %d for the node's own group, %d for the peer's, and %d for an unknown one", own, other, unknown)
+	}
 	b.halt()
+	a.until("a load balancer finds the group", func() bool { return active("Rsc::b") == 200 })
 	a.until("the take-over is counted", func() bool { return page("heartbeat_takeovers_total", "group", "Rsc::b", "cause", "dead") == 1 })
 	if s := page("heartbeat_group_outage_seconds", "group", "Rsc::b"); s < 0.3 {
 		t.Errorf("the group was away for %v s, and the dead time is 0.4 s", s)
@@ -70,4 +85,21 @@ func TestMetricsPage(t *testing.T) {
 	if n := strings.Count(b.log(), "no metrics are served"); n != 1 {
 		t.Errorf("it was said %d times that the address is taken", n)
 	}
+}
+
+func TestAnAnswerIsNeverOlderThanItsRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		asked := time.Duration(0)
+		views := nextView{ask: func() cluster.View { asked++; return cluster.View{Now: time.Now()} }}
+		start := time.Now()
+		for range 100 {
+			if arrived := time.Now(); views.get().Now.Before(arrived) {
+				t.Fatal("the View is older than the request")
+			}
+			time.Sleep(time.Millisecond)
+		}
+		if asked > time.Since(start)/viewEvery+1 {
+			t.Errorf("the loop was asked %d times in %v", asked, time.Since(start))
+		}
+	})
 }

@@ -221,6 +221,9 @@ func (a *Answers) serviceLines(t *text, listed []string) {
 			t.line("monitor %s %s", word, services.Paced(l.Monitor, a.Fast))
 		}
 	}
+	if n := slices.IndexFunc(a.Services, hasPorts); n >= 0 && a.Address == "" && !a.sets(config.AtNode, "") {
+		t.explained(config.AtNode+" "+a.Services[n], "there is no virtual IP, so clients use the address of the active node")
+	}
 	if len(same) > 0 {
 		t.explained(config.SameLine(same...), "warn if this differs between the nodes; hb apply copies it")
 	}

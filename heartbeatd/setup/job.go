@@ -16,6 +16,12 @@ func isService(word string) bool {
 	return s.RunsProgram() || s.MountUnit != "" || s.IsOCF() && s.Kind != catalog.VirtualIP
 }
 
+// hasPorts reports whether a resource may listen on this host. A guest has an address of its own.
+func hasPorts(word string) bool {
+	s := catalog.DescribeWord(word)
+	return s.RunsProgram() && s.Name != catalog.VirtualMachine
+}
+
 // Job returns what hb_init --apply needs to know of the answers.
 func (a *Answers) Job() *storage.Job {
 	j := &storage.Job{Slot: a.Slot, Disk: a.Disk, Mount: a.Mount, Binds: a.Binds, Gateway: a.Gateway, Witness: a.Witness != "", Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}

@@ -28,6 +28,17 @@ func Serve(ctx context.Context, l net.Listener, p *page.Page) error {
 	if p.Index != nil {
 		handle("/{$}", "text/html; charset=utf-8", p.Index)
 	}
+	if p.Active != nil {
+		mux.HandleFunc("GET /active/{group...}", func(w http.ResponseWriter, r *http.Request) {
+			word, yes := p.Active(r.PathValue("group"))
+			w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+			w.Header().Set("Cache-Control", "no-store")
+			if !yes {
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+			_, _ = io.WriteString(w, word+"\n")
+		})
+	}
 	s := &http.Server{
 		Handler:     mux,
 		ReadTimeout: page.Timeout, ReadHeaderTimeout: page.Timeout, WriteTimeout: page.Timeout,

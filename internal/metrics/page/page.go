@@ -42,6 +42,8 @@ type Page struct {
 	Server func(ctx context.Context, l net.Listener, p *Page) error
 	// Index has the HTML text that package httppage serves at "/". It may be nil.
 	Index *Page
+	// Active is what package httppage asks for "/active/GROUP". It returns a word for people, and whether that means yes. It may be nil.
+	Active func(group string) (word string, yes bool)
 
 	mu   sync.Mutex
 	text []byte

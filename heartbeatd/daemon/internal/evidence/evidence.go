@@ -5,6 +5,7 @@ import (
 	"context"
 	"os/exec"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/heartbeatd/internal/tickle"
 	"example.org/classicha.git/heartbeatd/internal/writes"
@@ -24,6 +25,7 @@ type Settings struct {
 	ConfDir, RunDir string
 	ShutdownNotes   string           // This is the directory of fsdamage.Note.
 	URLs            map[int][]string // The monitors of each group fetch these.
+	Media           []config.MediaSpec
 }
 
 // Host is this node. Its methods may be called from any goroutine.

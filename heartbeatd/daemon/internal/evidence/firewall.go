@@ -1,27 +1,54 @@
 package evidence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
 	"net/netip"
 	"os"
 	"slices"
+	"strings"
 
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/heartbeatd/internal/tickle"
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
-// ownAddress returns this node's permanent address on the network of a group's first virtual IP, if it has one.
+// ownAddress returns this node's permanent address for the clients of a group, with the network in which a peer's must be.
 func (h *Host) ownAddress(group int) netip.Prefix {
-	all, _ := net.InterfaceAddrs() // Without an address, the firewalls are not compared.
+	g := h.plan.Groups[group]
+	if !g.AtNode {
+		all, _ := net.InterfaceAddrs() // Without an address, the firewalls are not compared.
+		return h.permanent(all, func(own netip.Prefix) bool { return own.Contains(g.VIPs[0]) })
+	}
+	for _, m := range h.Media {
+		link, err := net.InterfaceByName(nic.Default.Name(m.Link))
+		if err != nil || !strings.Contains(m.Kind, "cast") {
+			continue
+		}
+		all, _ := link.Addrs()
+		listed := h.permanent(all, func(own netip.Prefix) bool {
+			return slices.ContainsFunc(h.Media, func(other config.MediaSpec) bool { return other.Addr == own.Addr() })
+		})
+		first := h.permanent(all, func(own netip.Prefix) bool { return own.Addr().Is6() == strings.HasSuffix(m.Kind, "6") })
+		if own := cmp.Or(listed, first); own.IsValid() {
+			return netip.PrefixFrom(own.Addr(), 0) // A router may lie between the nodes.
+		}
+	}
+	return netip.Prefix{}
+}
+
+// permanent returns the first address that fits and is no virtual IP.
+func (h *Host) permanent(all []net.Addr, fits func(netip.Prefix) bool) netip.Prefix {
 	for _, a := range all {
 		own, _ := netip.ParsePrefix(a.String())
 		moves := func(g resource.Group) bool {
 			return slices.ContainsFunc(g.Resources, func(r resource.Resource) bool { return r.Spec().VIP.IP == own.Addr() })
 		}
-		if own.Contains(h.plan.Groups[group].VIPs[0]) && !slices.ContainsFunc(h.groups, moves) {
+		if fits(own) && (own.Addr().Is4() || !own.Addr().IsLinkLocalUnicast()) && !slices.ContainsFunc(h.groups, moves) {
 			return own
 		}
 	}

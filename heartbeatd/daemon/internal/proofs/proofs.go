@@ -62,9 +62,13 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 			specs = append(specs, r.Spec())
 		}
 		plan.AddGroup(specs, func(r int) bool { return monitored(g, r) })
+		if slices.ContainsFunc(group.Resources, func(r resource.Resource) bool { return slices.Contains(s.Conf.AtNode, r.Word) }) {
+			plan.ReachAtNode(g)
+		}
 	}
 	s.host, s.tracker = evidence.New(plan, groups, runner, start), proof.Tracker{Plan: plan}
-	s.host.Settings = evidence.Settings{ConfDir: s.ConfDir, RunDir: s.RunDir, ShutdownNotes: filepath.Join(s.StateDir, fsdamage.NotesDir), URLs: map[int][]string{}}
+	s.host.Settings = evidence.Settings{ConfDir: s.ConfDir, RunDir: s.RunDir, ShutdownNotes: filepath.Join(s.StateDir, fsdamage.NotesDir), URLs: map[int][]string{},
+		Media: s.Conf.HA.Media}
 	for _, m := range s.Conf.Monitors {
 		if u, err := url.Parse(m.Check.Target); err == nil && m.Check.Kind == monitor.HTTP { // The rest may have secrets.
 			s.host.URLs[m.Group] = append(s.host.URLs[m.Group], u.Scheme+"://"+u.Host)

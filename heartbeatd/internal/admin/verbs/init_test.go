@@ -201,6 +201,9 @@ func TestInitChoosesMediaThatWork(t *testing.T) {
 			if got := strings.Join(strings.Fields(strings.Join(mediumLine.FindAllString(w.Nodes["b"].Files[hosttest.Dir+"/ha.cf"], -1), " ")), " "); got != c.want {
 				t.Errorf("%+v: got %q", c, got)
 			}
+			if !strings.Contains(w.Nodes["b"].Files[hosttest.Dir+"/haext.cf"], "\nreachable_at_node db ") {
+				t.Error("nothing tests the ports of a group without a virtual IP")
+			}
 			if one := !strings.Contains(c.a, "10.0.0.1"); strings.Contains(said, "only one network") != one {
 				t.Errorf("%+v: hb has said %s", c, said)
 			}

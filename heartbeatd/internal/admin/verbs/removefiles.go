@@ -31,7 +31,7 @@ func withoutGroup(set files.Set, env files.Env, conf *config.Config, group int, 
 			if goes(keyword + " " + words[1]) {
 				return nil
 			}
-		case "same", "runs_everywhere":
+		case "same", "runs_everywhere", config.AtNode:
 			if words = slices.DeleteFunc(words, func(w string) bool { return goes(strings.TrimSuffix(w, "/")) }); len(words) == 1 {
 				return nil
 			}

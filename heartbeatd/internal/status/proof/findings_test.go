@@ -1,11 +1,13 @@
 package proof_test
 
 import (
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
@@ -264,4 +266,39 @@ func TestExpiredFileBehindARenewedCertificateIsAWarning(t *testing.T) {
 	p.certificates.List = append(p.certificates.List, proof.Certificate{Port: 5432, From: p.now.Add(-2 * time.Hour), Until: p.now.Add(-time.Hour), File: "/etc/db.crt"})
 	p.run(60)
 	p.want(t, health.Warning, "would present after a restart on port 5432 has expired")
+}
+
+func TestAGroupWithoutAVirtualIPIsReachedAtItsNode(t *testing.T) {
+	for _, asked := range []bool{false, true} {
+		plan := proof.Plan{Enabled: true}
+		plan.AddGroup([]catalog.Spec{catalog.DescribeWord("postgresql")}, func(int) bool { return true })
+		if asked {
+			plan.ReachAtNode(0)
+		}
+		p := newPair(plan, 0)
+		expect := func(sockets []string, problem string) {
+			t.Helper()
+			l := listening(sockets...)
+			l.Own = netip.MustParseAddr(addressOf["a"])
+			p.listeners = l
+			if p.run(60); asked && problem != "" {
+				p.want(t, health.Warning, problem)
+			} else {
+				p.want(t, health.OK, "")
+			}
+		}
+		expect(nil, "")
+		expect([]string{"127.0.0.1:8080"}, "listens on the address 192.0.2.1 of a, only on 127.0.0.1:8080")
+		expect([]string{"10.0.0.1:8080"}, "")
+		expect([]string{"0.0.0.0:8080"}, "")
+		for _, at := range []string{"10.0.0.1:8080", "192.0.2.1:8080"} {
+			if p.probed[proof.Target{Port: netip.MustParseAddrPort(at)}] != asked {
+				t.Errorf("with the setting %v, the probes are %v", asked, p.probed)
+			}
+		}
+		p.blocks = map[string]bool{addressOf["b"]: true}
+		expect([]string{"0.0.0.0:8080"}, "blocks port 8080 at the standby's address 192.0.2.2")
+		p.blocks, p.reach = nil, proof.Reach{Error: "no answer"}
+		expect([]string{"0.0.0.0:8080"}, "b cannot reach group db0 at 192.0.2.1:8080")
+	}
 }

@@ -18,7 +18,7 @@ import (
 type Firewall struct {
 	Admits bool       // The peer's TCP has answered, if only with a reset.
 	Missed bool       // The port is open at the peer, but no test of the same port has reached this node in time.
-	Own    netip.Addr // This is the node's own address on the network of the group's first virtual IP.
+	Own    netip.Addr // This is the node's own address on the network of the group's first virtual IP, or else on its first heartbeat link.
 }
 
 func (t *Tracker) firewallTargets(now time.Time, v *cluster.View, g int) (list []Target) {
@@ -29,7 +29,7 @@ func (t *Tracker) firewallTargets(now time.Time, v *cluster.View, g int) (list [
 		}
 		e := t.entryOf(now, n.Name, g)
 		for _, port := range e.ports {
-			if !e.address.IsValid() || port.Addr() != t.Groups[g].VIPs[0] || slices.Contains(t.Exclude, e.address.String()) {
+			if !e.address.IsValid() || !t.Groups[g].AtNode && port.Addr() != t.Groups[g].VIPs[0] || slices.Contains(t.Exclude, e.address.String()) {
 				continue
 			}
 			// The standby waits in a probe of its own, because the owner tests a port only after the standby has reported it.
@@ -43,7 +43,10 @@ func (t *Tracker) firewallTargets(now time.Time, v *cluster.View, g int) (list [
 }
 
 func (f Firewall) judge(t *Tracker, p *Probe) finding {
-	p.address, p.ports = f.Own, nil
+	p.ports = nil
+	if p.owner != t.node || !t.Groups[p.Group].AtNode { // Otherwise the sockets decide.
+		p.address = f.Own
+	}
 	blocked := func(standby netip.Addr) finding {
 		text := fmt.Sprintf("clients could not reach group %s after a failover: a firewall blocks port %d at the standby's address %s, but not on %s",
 			t.groups[p.Group].Label(), p.Port.Port(), standby, p.owner)

@@ -23,6 +23,7 @@ type Plan struct {
 // Group is what can be probed of one group.
 type Group struct {
 	VIPs   []netip.Addr
+	AtNode bool // It has no virtual IP, and its clients use the address of the active node.
 	Mounts []catalog.FS
 
 	Services bool // It runs a program.
@@ -57,6 +58,12 @@ func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 	}
 	p.Groups = append(p.Groups, g)
 }
+
+// ReachAtNode applies reachable_at_node to a group.
+func (p *Plan) ReachAtNode(g int) { p.Groups[g].AtNode = p.Enabled && len(p.Groups[g].VIPs) == 0 }
+
+// hasClients reports whether it is known where the clients connect.
+func (g Group) hasClients() bool { return g.AtNode || len(g.VIPs) > 0 }
 
 func (p *Plan) excludes(at netip.AddrPort) bool {
 	return slices.Contains(p.Exclude, at.String()) || slices.Contains(p.Exclude, strconv.Itoa(int(at.Port())))

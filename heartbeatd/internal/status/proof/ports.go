@@ -63,8 +63,17 @@ func (l Listeners) judge(t *Tracker, p *Probe) (f finding) {
 	p.sockets = l.Stamp
 	queues := p.queues
 	p.address, p.ports, p.queues = l.Own, nil, map[netip.AddrPort]int{}
-	for _, vip := range t.Groups[p.Group].VIPs {
-		if l.Complete && !l.Serve(vip) {
+	vips, atNode := t.Groups[p.Group].VIPs, t.Groups[p.Group].AtNode
+	if atNode {
+		if p.address = l.nodeAddress(); !p.address.IsValid() {
+			return finding{kind: KindMissing, text: fmt.Sprintf("the ports of group %s cannot be tested, because %s has no address on a heartbeat link", name, t.node), grace: startTime}
+		}
+		vips = slices.DeleteFunc([]netip.Addr{p.address}, func(a netip.Addr) bool { return slices.Contains(t.Exclude, a.String()) })
+	}
+	for _, vip := range vips {
+		if l.Complete && !l.Serve(vip) && atNode {
+			f = l.onlyLocal(t, name, vip)
+		} else if l.Complete && !l.Serve(vip) {
 			f = l.elsewhere(name, vip)
 		}
 		for _, s := range l.List {
@@ -85,6 +94,28 @@ func (l Listeners) judge(t *Tracker, p *Probe) (f finding) {
 	slices.SortStableFunc(p.ports, func(a, b netip.AddrPort) int { return int(a.Port()) - int(b.Port()) })
 	p.ports = p.ports[:min(len(p.ports), maxPorts)]
 	return f
+}
+
+// nodeAddress returns Own, unless the services listen only on another address that a client can use.
+func (l Listeners) nodeAddress() netip.Addr {
+	if n := slices.IndexFunc(l.List, func(s Listener) bool { return s.At.Addr().IsGlobalUnicast() }); n >= 0 && !l.Serve(l.Own) {
+		return l.List[n].At.Addr()
+	}
+	return l.Own
+}
+
+// onlyLocal is elsewhere for a group without a virtual IP. Such a group may well have no socket at all.
+func (l Listeners) onlyLocal(t *Tracker, group string, own netip.Addr) finding {
+	var others []netip.AddrPort
+	for _, s := range l.List {
+		if !s.UDP && !slices.Contains(others, s.At) && !t.excludes(netip.AddrPortFrom(own, s.At.Port())) {
+			others = append(others, s.At)
+		}
+	}
+	if len(others) == 0 {
+		return finding{}
+	}
+	return finding{kind: KindNotListening, grace: bindTime, text: fmt.Sprintf("no service of group %s listens on the address %s of %s, only on %s", group, own, t.node, addresses(others))}
 }
 
 func (l Listeners) elsewhere(group string, vip netip.Addr) finding {

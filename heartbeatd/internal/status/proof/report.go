@@ -95,7 +95,7 @@ func (t *Tracker) appendEntry(text []byte, now time.Time, g int) []byte {
 	}
 	text = e.address.AppendTo(fmt.Appendf(text, ",%d,", e.gap))
 	for _, at := range e.ports {
-		text = fmt.Appendf(text, ",%d:%d", slices.Index(t.Groups[g].VIPs, at.Addr()), at.Port())
+		text = fmt.Appendf(text, ",%d:%d", max(slices.Index(t.Groups[g].VIPs, at.Addr()), 0), at.Port())
 	}
 	text = e.drill.append(text, now)
 	if e.routes != 0 {
@@ -141,7 +141,8 @@ func (t *Tracker) receive(now time.Time, v *cluster.View) {
 	}
 }
 
-// parseEntry takes a mark that it does not know for missing. A port can only be on a virtual IP of this node's own files.
+// parseEntry takes a mark that it does not know for missing. A port can only be on a virtual IP of this node's own files,
+// or, if those files say so, on the sender's own address.
 func (t *Tracker) parseEntry(now time.Time, word string) (g int, e entry, ok bool) {
 	const fixed = 4 + count
 	fields := strings.Split(word, ",")
@@ -174,10 +175,14 @@ func (t *Tracker) parseEntry(now time.Time, word string) (g int, e entry, ok boo
 			e.data = SomeLocal
 		}
 	}
+	vips := t.Groups[g].VIPs
+	if t.Groups[g].AtNode && e.address.IsGlobalUnicast() {
+		vips = []netip.Addr{e.address}
+	}
 	for _, field := range fields[fixed:min(len(fields), fixed+maxPorts)] {
 		var vip, port uint16
-		if _, err := fmt.Sscanf(field, "%d:%d", &vip, &port); err == nil && int(vip) < len(t.Groups[g].VIPs) {
-			e.ports = append(e.ports, netip.AddrPortFrom(t.Groups[g].VIPs[vip], port))
+		if _, err := fmt.Sscanf(field, "%d:%d", &vip, &port); err == nil && int(vip) < len(vips) {
+			e.ports = append(e.ports, netip.AddrPortFrom(vips[vip], port))
 		}
 	}
 	return g, e, true

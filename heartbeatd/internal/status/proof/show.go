@@ -60,7 +60,7 @@ func (t *Tracker) judge(now time.Time, v *cluster.View, g, proof int) (mark, str
 		m = serviceMark(v, group, m.at)
 	case !t.Enabled && m.state != Failed:
 		return mark{state: Off}, `haext.cf lacks "proofs yes", which "hb tune" adds`
-	case proof == reachable && (len(t.Groups[g].VIPs) == 0 || m.state == Passed && len(owner.ports) == 0),
+	case proof == reachable && (!t.Groups[g].hasClients() || m.state == Passed && len(owner.ports) == 0),
 		proof == storage && len(t.Groups[g].Mounts) == 0 && m.state != Failed,
 		proof == failover && (gap == arbiter.NoStandby || slices.Contains(t.Exclude, Failover)):
 		m = mark{state: Off}

@@ -169,7 +169,7 @@ func (t *Tracker) targets(now time.Time, v *cluster.View, g int) (list []Target)
 		list = append(list, Target{Group: g, Dir: fs.Dir})
 	}
 	started := group.Check != cluster.CheckPending && group.Check != cluster.CheckFailed && len(group.Absent) == 0
-	if started && len(t.Groups[g].VIPs) > 0 {
+	if started && t.Groups[g].hasClients() {
 		list = append(list, Target{Group: g})
 	}
 	if !t.Enabled || !t.Groups[g].Services {
