@@ -3,6 +3,8 @@ package witness
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -11,6 +13,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -21,24 +24,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const usage = `Usage: heartbeatd --witness [[ADDRESS:]PORT]
+const usage = `Usage: heartbeatd --witness [--dir=DIR] [[ADDRESS:]PORT]
 
 Runs a witness: a tie-breaker for two-node clusters. If the nodes lose contact, the witness gives its vote to one of them.
 It runs no services and stays in the foreground. It needs the authkeys of each cluster in ` + config.HADir + `/witness/CLUSTER/authkeys
 (mode 600), where CLUSTER is the value of "cluster" in that cluster's ha.cf (default linux-ha).
+With --dir, it reads DIR/CLUSTER.authkeys instead, and writes only to DIR/votes. With a port above 1023, it then needs no root.
 `
 
 // Main is heartbeatd --witness; conf and varlib are the directories of heartbeat.
 func Main(args []string, conf, varlib string, stderr io.Writer) int {
-	addr := ":" + strconv.Itoa(config.WitnessPort)
-	if len(args) == 1 && args[0] != "" && args[0][0] != '-' {
-		addr = args[0]
-		if _, err := strconv.ParseUint(addr, 10, 16); err == nil {
-			addr = ":" + addr
-		}
-	} else if len(args) > 0 {
+	addr, dir, ok := parseArguments(args)
+	if !ok {
 		_, _ = fmt.Fprint(stderr, usage)
 		return 2
+	}
+	s, err := newServer(conf, varlib, dir)
+	if err != nil {
+		_, _ = fmt.Fprintf(stderr, "heartbeatd: --dir: %v; name the directory that has CLUSTER.authkeys\n", err)
+		return 1
 	}
 	// A write to a frozen disk would keep this process from ending, and its port from a new witness.
 	writerErr := writer.Start((*exec.Cmd).Start)
@@ -50,22 +54,74 @@ func Main(args []string, conf, varlib string, stderr io.Writer) int {
 		log.Warnf("%v", writerErr)
 	}
 	conn, err := net.ListenPacket("udp", addr)
-	if err != nil {
+	if errors.Is(err, unix.EACCES) {
+		log.Errorf("%v: a port below 1024 needs root; name another one, such as 6940, and use it in hb witness HOST:PORT", err)
+		return 1
+	} else if errors.Is(err, unix.EADDRNOTAVAIL) {
+		log.Errorf("%v: this host does not have that address; give only the port", err)
+		return 1
+	} else if err != nil {
 		log.Errorf("%v: check whether another witness or a cluster node uses this port", err)
 		return 1
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
-	s := &Server{Conf: filepath.Join(conf, "witness"), State: filepath.Join(varlib, "witness"), Log: log}
-	s.Memory = memoryDir(filepath.Join(cmp.Or(os.Getenv("HA_VARRUN"), config.RunDir), "witness"))
+	s.Log = log
 	log.Infof("witness listening on %s, clusters in %s", conn.LocalAddr(), s.Conf)
-	if found, _ := filepath.Glob(filepath.Join(s.Conf, "*", config.AuthkeysName)); len(found) == 0 {
-		log.Warnf("no cluster is configured yet: copy a cluster's authkeys to %s/CLUSTER/%s", s.Conf, config.AuthkeysName)
+	if found, _ := filepath.Glob(s.authkeys("*")); len(found) == 0 {
+		log.Warnf("no cluster is configured yet: copy a cluster's authkeys to %s", s.authkeys("CLUSTER"))
 	}
 	if err := s.Serve(&supervisedConn{PacketConn: conn, systemd: sdnotify.FromEnv()}); err != nil {
 		log.Errorf("%v", err)
 		return 1
 	}
 	return 0
+}
+
+// parseArguments returns an empty dir without --dir.
+func parseArguments(args []string) (addr, dir string, ok bool) {
+	for ; len(args) > 0; args = args[1:] {
+		value, isDir := strings.CutPrefix(args[0], "--dir=")
+		if args[0] == "--dir" && len(args) > 1 {
+			value, isDir, args = args[1], true, args[1:]
+		}
+		switch {
+		case isDir && value != "" && dir == "":
+			dir = value
+		case !isDir && value != "" && value[0] != '-' && addr == "":
+			addr = value
+		default:
+			return "", "", false
+		}
+	}
+	addr = cmp.Or(addr, strconv.Itoa(config.WitnessPort))
+	if _, err := strconv.ParseUint(addr, 10, 16); err == nil {
+		addr = ":" + addr
+	}
+	return addr, dir, true
+}
+
+// newServer never keeps the copies of the votes in dir, which outlives a reboot. Each dir has its own copies, because two
+// witnesses may know a cluster of the same name. Without a tmpfs, each restart counts as a reboot.
+func newServer(conf, varlib, dir string) (*Server, error) {
+	run := cmp.Or(os.Getenv("HA_VARRUN"), config.RunDir)
+	if dir == "" {
+		return &Server{Conf: filepath.Join(conf, "witness"), State: filepath.Join(varlib, "witness"), Memory: memoryDir(filepath.Join(run, "witness"))}, nil
+	}
+	dir, err := filepath.Abs(dir)
+	if err == nil {
+		dir, err = filepath.EvalSymlinks(dir)
+	}
+	if err == nil {
+		_, err = os.ReadDir(dir)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if uid := os.Geteuid(); uid != 0 && os.Getenv("HA_VARRUN") == "" {
+		run = "/run/user/" + strconv.Itoa(uid)
+	}
+	memory := filepath.Join(run, fmt.Sprintf("witness-%.8x", sha256.Sum256([]byte(dir))))
+	return &Server{Conf: dir, Flat: true, State: filepath.Join(dir, "votes"), Memory: memoryDir(memory)}, nil
 }

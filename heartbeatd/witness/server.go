@@ -26,6 +26,8 @@ type Server struct {
 	Log   *hlog.Logger
 	// Memory is a directory in a tmpfs for copies of those files: /run/heartbeat/witness. It may be "".
 	Memory string
+	// Flat says that Conf has a file CLUSTER.authkeys for each cluster, in place of a directory.
+	Flat bool
 
 	run      string
 	often    *hlog.Limiter
@@ -157,6 +159,9 @@ func plain(name string) bool {
 }
 
 func (s *Server) authkeys(name string) string {
+	if s.Flat {
+		return filepath.Join(s.Conf, name+"."+config.AuthkeysName)
+	}
 	return filepath.Join(s.Conf, name, config.AuthkeysName)
 }
 

@@ -59,6 +59,8 @@ type Change struct {
 	tests    []serviceTest
 	effects  []string
 	settings map[string]mirrorSettings // See settingsOf.
+
+	keysByHand bool // hb has no login on the witness.
 }
 
 // Current returns the files that are in effect, for a verb to edit. It first offers to finish an interrupted change, and it

@@ -32,7 +32,8 @@ func (c *Change) load(ctx context.Context) error {
 		return err
 	}
 	if witness := c.witness(); witness != "" {
-		if err := c.s.ReachWitness(ctx, witness); err != nil {
+		var err error
+		if c.keysByHand, err = c.s.ReachWitnessForKeys(ctx, c.conf.Ext.Quorum); err != nil {
 			return fmt.Errorf("the witness needs the new authkeys: %w\nIf you have copied the file there yourself, use --without=%s", err, witness)
 		}
 	}

@@ -1,6 +1,7 @@
 package hosttest
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"path"
@@ -9,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
@@ -27,12 +29,23 @@ func (w *World) AddWitnessHost(name string) *Node {
 	return w.Nodes[name]
 }
 
+// WitnessDir has the keys of a witness that runs on a port of its own.
+const WitnessDir = "/home/user/witness"
+
+func accepts(receiver, sender *message.Keys) bool {
+	return bytes.Equal(receiver.ByNum[sender.Current].Secret, sender.ByNum[sender.Current].Secret)
+}
+
 // witnessAnswers takes a bucket for one that works.
 func (w *World) witnessAnswers(conf *config.Config) bool {
 	if conf.Ext.Quorum.HasBucket() {
 		return true
 	}
 	n := w.Nodes[conf.Ext.Quorum.Witness]
+	if n != nil && !n.Off && conf.Ext.Quorum.Port != config.WitnessPort {
+		theirs, _ := config.ParseAuthkeys(config.AuthkeysName, []byte(n.Files[WitnessDir+"/"+conf.HA.Cluster+".authkeys"]), 0o600)
+		return theirs != nil && accepts(theirs, conf.Keys) && accepts(conf.Keys, theirs)
+	}
 	return n != nil && !n.Off && n.Units[WitnessUnit] != nil && n.Units[WitnessUnit].Running &&
 		n.Files[path.Join(Dir, "witness", conf.HA.Cluster, config.AuthkeysName)] != ""
 }

@@ -22,6 +22,7 @@ var rekeyVerb = verb{
 	Name: "rekey", Summary: "replace the secrets of the cluster",
 	Details: `This verb replaces the key in authkeys on all nodes and the witness, in three phases, so that no heartbeat is lost.
 It then gives each mirror a new shared-secret. The services keep running, but an encrypted mirror reconnects, and writes may wait for that.
+For a witness that was added as HOST:PORT, it twice writes a file and waits until you have copied it there.
 All nodes must be up. To change the password of a fence device, edit ha.cf and run "hb apply".`,
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.rekey(ctx)) },
 }
@@ -84,10 +85,15 @@ func (c *call) rekey(ctx context.Context) error {
 			return err
 		}
 	} else if host := conf.Ext.Quorum.Witness; host != "" {
-		if err := c.ReachWitness(ctx, host); err != nil {
+		byHand, err := c.ReachWitnessForKeys(ctx, conf.Ext.Quorum)
+		if err != nil {
 			return fmt.Errorf("nothing was changed, because the witness needs the new key too: %w", err)
 		}
-		hosts = append(hosts, host)
+		if byHand {
+			c.Printf("hb has no login on the witness %s, so it will twice ask you to copy a file there.", host)
+		} else {
+			hosts = append(hosts, host)
+		}
 	}
 	var steps []run.Step
 	step := func(text string) {

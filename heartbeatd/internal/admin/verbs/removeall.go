@@ -66,7 +66,7 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 	if q := conf.Ext.Quorum; q.HasBucket() {
 		c.Printf("Note: the witness %s is not changed. Afterwards, delete its object, and %s on the nodes.", q.Witness, q.Bucket.Secrets)
 	} else if host := q.Witness; host != "" {
-		c.Printf("Note: the witness %s is not changed. Afterwards, delete %s there.", host, change.WitnessKeys(conf))
+		c.Printf("Note: the witness %s is not changed. Afterwards, delete %s there.", host, c.keysOnWitness(ctx, conf))
 	}
 	steps := []run.Step{c.guardStep(r, conf, mirrors)}
 	for _, node := range c.leavers(r) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
 	"path"
 	"slices"
 	"strings"
@@ -24,13 +25,15 @@ import (
 )
 
 var witnessVerb = verb{
-	Name: "witness", Operands: "HOST|BUCKET...|--remove", Summary: "add, replace or remove the witness",
+	Name: "witness", Operands: "HOST[:PORT]|BUCKET...|--remove", Summary: "add, replace or remove the witness",
 	Details: `A witness is a third host or an S3 bucket that decides which of two nodes continues if they lose contact.
 Both nodes need a watchdog device. This verb replaces any other witness, and gives the cluster the settings of "hb init --witness", including the shorter timings.
 It keeps and names each value that you have changed. The services keep running.
 
 HOST needs the package heartbeatd, an ssh login from one of the nodes (as root, or write USER@HOST), and UDP port 694. This verb gives HOST the cluster's key, and starts the witness there.
 "hb rekey" needs the ssh login again.
+
+HOST:PORT needs neither a login nor root. Unless a witness already answers there, this verb writes a file with the key, prints the command to run on HOST, and waits for up to an hour.
 
 A bucket is followed by the settings endpoint and secrets, and optionally region. This verb tests the store, and copies the file with the credentials to the peer.
 
@@ -59,11 +62,31 @@ func (c *call) witness(ctx context.Context) error {
 		return usageError("only a bucket has settings; name one host, or s3://BUCKET/PREFIX")
 	}
 	login := c.Args[0]
+	if ext, found := config.ParseExt(config.ExtName, []byte("witness "+login)); hasPort(login) {
+		if found.Refused() || ext.Quorum.Witness == "" || strings.ContainsAny(login, "#\n") || slices.Contains(c.Nodes, strings.ToLower(ext.Quorum.Witness)) {
+			return usageError("%q cannot be the witness; name a third host and a UDP port, as in 192.0.2.101:6940, and no user", login)
+		}
+		return c.addWitness(ctx, login)
+	}
 	name := login[strings.LastIndexByte(login, '@')+1:]
 	if host.CheckLogin(login) != nil || slices.Contains(c.Nodes, strings.ToLower(name)) {
 		return usageError("%q cannot be the witness; name a third host", login)
 	}
 	return c.addWitness(ctx, name)
+}
+
+// hasPort reports whether a witness is written as HOST:PORT, for which hb uses no login.
+func hasPort(witness string) bool {
+	_, _, err := net.SplitHostPort(witness)
+	return err == nil && !config.IsBucket(witness)
+}
+
+// startByHand waits until the operator has started the witness.
+func (c *call) startByHand(ctx context.Context, conf *config.Config, authkeys string) error {
+	if err := c.CarryKeys(ctx, conf, "", authkeys); err != nil {
+		return err
+	}
+	return c.NoteWitnessByHand(ctx, conf.Ext.Quorum, true)
 }
 
 // describe returns the files in effect, and what the cluster has. It needs heartbeat on all nodes.
@@ -214,13 +237,19 @@ func (c *call) prepareWitness(ctx context.Context, conf *config.Config, authkeys
 		return nil, c.checkBucket(ctx, conf)
 	}
 	login, name := c.Args[0], conf.Ext.Quorum.Witness
+	if hasPort(login) {
+		return []run.Step{{Text: "Wait until a witness answers at " + login + ".", Run: func(ctx context.Context) error { return c.startByHand(ctx, conf, authkeys) }}}, nil
+	}
 	if err := c.ReachWitness(ctx, login); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w\nFor a witness without ssh, name a UDP port too, as in: hb witness %s", err, net.JoinHostPort(name, "6940"))
 	}
 	if err := c.checkWitnessHost(ctx, name, conf); err != nil {
 		return nil, err
 	}
 	start := func(ctx context.Context) error {
+		if err := c.NoteWitnessByHand(ctx, conf.Ext.Quorum, false); err != nil {
+			return err
+		}
 		if strings.Contains(login, "@") {
 			if err := c.Remember(ctx, run.WitnessLogin, login); err != nil {
 				return err
@@ -270,6 +299,14 @@ func (c *call) checkWitnessHost(ctx context.Context, name string, conf *config.C
 		name, conf.HA.Cluster, change.WitnessKeys(conf))
 }
 
+// keysOnWitness names what the operator should delete on a former witness.
+func (c *call) keysOnWitness(ctx context.Context, conf *config.Config) string {
+	if c.NotedByHand(ctx, conf.Ext.Quorum) {
+		return conf.HA.Cluster + "." + config.AuthkeysName
+	}
+	return path.Dir(change.WitnessKeys(conf))
+}
+
 // removeWitness also replaces those of the operator's values that are only safe with a witness.
 func (c *call) removeWitness(ctx context.Context) error {
 	current, conf, mirrors, err := c.describe(ctx)
@@ -305,7 +342,7 @@ func (c *call) removeWitness(ctx context.Context) error {
 	if err == nil && q.HasBucket() {
 		c.Printf("You can now delete %s on both nodes, and the cluster's object in %s.", q.Bucket.Secrets, q.Witness)
 	} else if err == nil {
-		c.Printf("%s still has the cluster's key. If that host exists, delete %s there.", q.Witness, path.Dir(change.WitnessKeys(conf)))
+		c.Printf("%s still has the cluster's key. If that host exists, delete %s there.", q.Witness, c.keysOnWitness(ctx, conf))
 	}
 	return err
 }

@@ -1,0 +1,65 @@
+package verbs
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+)
+
+const (
+	carriedKeys = "/run/linux-ha.authkeys"
+	keysThere   = hosttest.WitnessDir + "/linux-ha.authkeys"
+)
+
+// carry runs a verb while an operator copies each file to the witness. It returns the number of copies.
+func carry(t *testing.T, w *hosttest.World, line string) (copies int) {
+	t.Helper()
+	a, witness := w.Nodes["a"], w.Nodes["w"]
+	w.After = func(request string) {
+		if text := a.Files[carriedKeys]; text != "" && text != witness.Files[keysThere] && request == "a.WitnessAnswers" {
+			witness.Files[keysThere] = text
+			copies++
+		}
+	}
+	said := hb(t, w, "a", line)
+	if keys := a.Files[hosttest.Dir+"/authkeys"]; witness.Files[keysThere] != keys || a.Files[carriedKeys] != "" || strings.Contains(said, keys[len(keys)-12:len(keys)-1]) {
+		t.Errorf("after %s, the witness has %q, and hb has said %s", line, witness.Files[keysThere], said)
+	}
+	if slices.ContainsFunc(w.Trace, func(request string) bool { return strings.HasPrefix(request, "w.") }) {
+		t.Errorf("%s has tried a login on the witness", line)
+	}
+	return copies
+}
+
+func TestAWitnessWithoutALogin(t *testing.T) {
+	inBubble(t, pairAndWitnessHost, func(t *testing.T, w *hosttest.World) {
+		refused(t, w, "a", "witness root@w:6940 -y", "and no user")
+		refused(t, w, "a", "witness b:6940 -y", "name a third host")
+		refused(t, w, "a", "witness w:6940 -y", "does not answer with that key yet")
+		for _, step := range []struct {
+			line   string
+			copies int
+		}{{"witness w:6940 -y", 1}, {"witness w:6940 -y", 0}, {"rekey -y", 2}, {"rekey -y", 2}} {
+			if got := carry(t, w, step.line); got != step.copies {
+				t.Errorf("%s needs %d copies", step.line, got)
+			}
+		}
+		w.After = nil
+		if _, err := hbWith(w, "a", hosttest.Fault{}, "rekey -y"); err == nil {
+			t.Error("hb rekey has not waited for the witness")
+		}
+		hb(t, w, "a", "status") // The witness still answers.
+		carry(t, w, "rekey -y")
+	})
+}
+
+func TestInitWaitsForAWitnessWithoutALogin(t *testing.T) {
+	inBubble(t, servers, func(t *testing.T, w *hosttest.World) {
+		w.AddWitnessHost("w")
+		if copies := carry(t, w, initA+initB+initDB+" --witness=w:6940") + carry(t, w, "rekey -y"); copies != 3 {
+			t.Errorf("there were %d copies", copies)
+		}
+	})
+}
