@@ -11,6 +11,10 @@ type Version struct{ Name, Number string }
 // Glibc is the Name of the C library.
 const Glibc = "glibc"
 
+// Cluster is the Name for a cluster of PostgreSQL in Debian's layout. A node starts those that it has in /etc/postgresql,
+// whichever programs are installed.
+const Cluster = "cluster"
+
 // ICUOf returns the Name of the ICU library of one major version of PostgreSQL, because each may have another.
 func ICUOf(major string) string { return "ICU/" + major }
 

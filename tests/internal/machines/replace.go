@@ -52,10 +52,12 @@ func (m *Machine) awaitUnits() error {
 	})
 }
 
-// renameScript gives a machine a name and the addresses of a third node, until its next boot.
+// renameScript gives a machine a name and the addresses of a third node. Only systemd-networkd keeps the addresses after a boot.
 const renameScript = `hostname serv-c; echo serv-c >/etc/hostname
 for link in eth0=192.0.2.13 eth1=198.51.100.13 eth2=203.0.113.23; do
 	ip -4 addr flush dev ${link%=*}; ip addr add ${link#*=}/24 dev ${link%=*}
+	conf=/etc/systemd/network/${link%=*}.network
+	[ ! -e $conf ] || { sed -i "s|^Address=.*|Address=${link#*=}/24|" $conf; networkctl reload; }
 done
 ip route replace default via ` + siteGateway
 

@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 )
 
 // drillStandbys tests the operator's edit of a service. It fails only if the drill has worked before, and the service's
@@ -33,6 +34,9 @@ func (c *Change) drillStandbys(ctx context.Context) error {
 		}
 		for _, d := range drills {
 			before := drillstate.Result{Outcome: drillstate.Outcome(n.view.DrillOf(d.Group).Result)}
+			if proof.OtherVersion(n.view, d.Group, n.name) != "" { // The data may have been upgraded, so that the old files no longer fit it.
+				continue
+			}
 			if before.Worked() && d.Outcome == drillstate.Failed && d.Fault == drillstate.Service && !c.Options.KeepWarnings && c.Undoes == "" {
 				return fmt.Errorf("the %s\nIt has passed before this change; --force keeps the change anyway", d)
 			}

@@ -190,8 +190,8 @@ func (p *preflight) software(n int) {
 		}
 	}
 	if first := p.Facts[0].Programs; installed && len(first) > 0 && !slices.Equal(f.Programs, first) {
-		p.refuse(n, fmt.Sprintf("the installed versions differ: [%s] here, [%s] on %s", strings.Join(f.Programs, " "), strings.Join(first, " "), p.Job.Nodes[0].Name),
-			"install the same major versions on every node")
+		p.refuse(n, fmt.Sprintf("the installed versions differ: [%s] on %s, [%s] on %s", strings.Join(f.Programs, " "), p.Job.Nodes[n].Name, strings.Join(first, " "), p.Job.Nodes[0].Name),
+			"install the same major versions on every node, and remove those that no database uses")
 	}
 	p.needs(n)
 	if p.Job.Mail && !f.Mailer {

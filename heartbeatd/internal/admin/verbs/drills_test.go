@@ -4,8 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 )
 
 var brokenService = drillstate.Result{Outcome: drillstate.Failed, Fault: drillstate.Service, Reason: "no such library"}
@@ -83,4 +85,32 @@ func TestNoFailedRequestLetsRollingSkipTheDrill(t *testing.T) {
 			runs("db", "a")(t, w)
 		})
 	}
+}
+
+// After an upgrade of the data, the earlier files would make both nodes start the old version on its old data.
+func TestAStandbyWithAnotherDatabaseTakesNoEditBack(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		withDrills(t, w, webConf, "# new", brokenService)
+		for _, key := range []string{"drbddisk::r0", "drbddisk::r1"} {
+			w.Nodes["b"].Troubles = append(w.Nodes["b"].Troubles, cluster.Trouble{Kind: proof.KindOtherVersion, Subject: key, Text: "b does not have postgres 17"})
+		}
+		rewrite(w, "a", webConf, "", "# new\n")
+		hb(t, w, "a", "apply -y")
+		wantText(t, w, "ab", webConf, "# new", true)
+	})
+}
+
+func TestNodeAddTestsTheNewStandby(t *testing.T) {
+	inBubble(t, after(pair, "tune -y"), func(t *testing.T, w *hosttest.World) {
+		w.Replace("b")
+		w.Settle()
+		w.Nodes["b"].Sandbox = func(string) drillstate.Result { return brokenService }
+		if out, err := hbWith(w, "a", hosttest.Fault{}, "node add b -y"); err == nil || !strings.Contains(err.Error(), brokenService.Reason) {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		refused(t, w, "a", "move db -y", brokenService.Reason)
+		w.Nodes["b"].Sandbox = nil
+		hb(t, w, "a", "node add b -y")
+		hb(t, w, "a", "move db -y")
+	})
 }

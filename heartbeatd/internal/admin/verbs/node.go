@@ -21,6 +21,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
+	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/getopt"
@@ -340,5 +341,19 @@ func (n *newcomer) finish(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s has joined, but \"hb check\" fails there:\n%w", n.name, err)
 	}
-	return change.Baseline(ctx, n.Session)
+	if err := change.Baseline(ctx, n.Session); err != nil {
+		return err
+	}
+	return n.drill(ctx)
+}
+
+// drill finds what no check of the files can, such as a missing locale, before the operator relies on the new node.
+func (n *newcomer) drill(ctx context.Context) error {
+	drills, err := n.Drills(ctx, n.name, func(_ cluster.GroupView, last cluster.DrillView) bool {
+		return last.Result != string(drillstate.Passed)
+	})
+	if i := slices.IndexFunc(drills, func(d run.Drill) bool { return d.Outcome == drillstate.Failed }); i >= 0 {
+		return fmt.Errorf("%s has joined, but the %s\nProvide what is missing there, and repeat the command", n.name, drills[i])
+	}
+	return err
 }

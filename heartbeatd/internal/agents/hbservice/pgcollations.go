@@ -37,6 +37,11 @@ var collationRow = regexp.MustCompile(`(?s)^([a-z]?)\|([^|]{0,40})\|([^|]{0,40})
 func Databases(ctx context.Context, host *audit.Host, runDir string, words []string) (d proof.Databases) {
 	ctx, cancel := context.WithTimeout(ctx, collationsLimit)
 	defer cancel()
+	all := processes()
+	var inUse []string
+	for _, p := range mainProcesses(all, services.Find("postgresql").Process) {
+		inUse = append(inUse, p.link("cwd"))
+	}
 	for _, word := range words {
 		installed := Installed(ctx, "/", []string{word}, Installation{})
 		if len(installed.Versions) == 0 {
@@ -46,12 +51,13 @@ func Databases(ctx context.Context, host *audit.Host, runDir string, words []str
 			d.Needs = appendNew(d.Needs, installed.Versions...)
 			continue
 		}
-		servers, err := postmasters(host, host.Instance(word), processes())
+		servers, err := postmasters(host, host.Instance(word), all)
 		if err != nil || len(servers) == 0 {
 			d.Error = fmt.Sprintf("%s: %v", word, cmp.Or(err, errors.New("no server runs")))
 		}
 		memos := readMemo[map[int]postgresMemo](memoOf(runDir, word))
 		for _, s := range servers {
+			d.Newer = cmp.Or(d.Newer, newerData(s.link("cwd"), inUse))
 			if err := s.phase(); err != nil {
 				d.Error = fmt.Sprintf("%s %v", word, err)
 				continue
@@ -61,6 +67,7 @@ func Databases(ctx context.Context, host *audit.Host, runDir string, words []str
 				ask = func(string, string) ([]string, error) { return nil, errRefused }
 			}
 			addCollations(&d, strings.TrimSpace(s.read("cwd/PG_VERSION")), installed.Versions, ask)
+			d.Needs = appendNew(d.Needs, clusterIn(s.title())...)
 		}
 	}
 	return d
@@ -97,7 +104,7 @@ func addCollations(d *proof.Databases, major string, installed []services.Versio
 	for _, name := range names {
 		_, _ = read(name, columnCollations, name) // It notes a failure in d.
 	}
-	server := slices.IndexFunc(installed, func(v services.Version) bool { return !v.Sorts() && v.Number == major })
+	server := slices.IndexFunc(installed, func(v services.Version) bool { return !v.Sorts() && v.Name != services.Cluster && v.Number == major })
 	for i, v := range installed {
 		if i == server || server >= 0 && slices.Contains(used, v.Name) {
 			d.Needs = appendNew(d.Needs, v)

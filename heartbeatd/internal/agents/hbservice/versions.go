@@ -36,6 +36,8 @@ func Installed(ctx context.Context, root string, words []string, last Installati
 		programs[word] = programsOf(root, services.Find(word))
 		found.Stamp += stampOf(programs[word]...)
 	}
+	clusters := clustersOf(root, words)
+	found.Stamp += fmt.Sprint(clusters)
 	if found.Stamp == last.Stamp && last.Error == "" {
 		return last
 	}
@@ -47,6 +49,9 @@ func Installed(ctx context.Context, root string, words []string, last Installati
 			}
 			found.Versions = appendNew(found.Versions, versions...)
 		}
+	}
+	if len(found.Versions) > 0 {
+		found.Versions = append(found.Versions, clusters...)
 	}
 	return found
 }

@@ -85,3 +85,29 @@ func FuzzMajorVersion(f *testing.F) {
 		}
 	})
 }
+
+func TestClustersAfterAnUpgradeOfTheData(t *testing.T) {
+	root := t.TempDir()
+	for file, text := range map[string]string{
+		"etc/postgresql/15/main/postgresql.conf": "", "etc/postgresql/15/main/start.conf": "# auto: start it\n\nmanual\n",
+		"etc/postgresql/17/main/postgresql.conf": "", "etc/postgresql/17/main/start.conf": "#   manual: do not start it\nauto",
+		"data/15/main/global/pg_control": "", "data/17/main/global/pg_control": "", "data/18/other/global/pg_control": "",
+	} {
+		file = filepath.Join(root, file)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for word, want := range map[string]string{"postgresql": "[cluster 17]", "postgresql@15-main": "[cluster 15]", "postgresql@16-main": "[]", "mariadb": "[]"} {
+		if got := fmt.Sprint(clustersOf(root, []string{word})); got != want {
+			t.Errorf("%s would start %s", word, got)
+		}
+	}
+	if got := fmt.Sprint(clusterIn("/usr/lib/postgresql/17/bin/postgres -D /data/17/main -c config_file=/etc/postgresql/17/main/postgresql.conf"), clusterIn("postgres -D /data")); got != "[cluster 17] []" {
+		t.Errorf("the servers need %s", got)
+	}
+	old, upgraded := root+"/data/15/main", root+"/data/17/main"
+	if newerData(old, []string{old}) != upgraded || newerData(upgraded, []string{upgraded}) != "" || newerData(old, []string{old, upgraded}) != "" {
+		t.Error("only unused data of a later version is a problem")
+	}
+}

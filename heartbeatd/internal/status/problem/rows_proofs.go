@@ -82,7 +82,8 @@ var proofs = []Row{
 		Next: []Step{{Text: "Install the same versions on both nodes, or continue the upgrade as its guide shows"},
 			{Text: "To rehearse a change of the data on a copy, run on {node}", Command: "hb drill --standby --before=COMMAND", On: "{node}"}},
 		Manual: `A standby has another major version of a database than the active node, or of a library with which PostgreSQL sorts its text.
-A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic failover still happens.`,
+A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic failover still happens.
+Or the active node runs PostgreSQL beside the unused data of a later major version.`,
 	},
 	{
 		Kind: "collation_outdated", Severity: Warning, Traits: Advisory | Shared, Runbook: "database-versions-differ",

@@ -22,13 +22,14 @@ const (
 	repairLook = 15 * time.Second
 	// answerTime is how long a server may leave the questions unanswered, as during a restart.
 	answerTime  = time.Minute
-	maxVersions = 6
+	maxVersions = 8
 )
 
 // Databases is the Result for the running databases of a group.
 type Databases struct {
 	Needs    []services.Version
 	Outdated []OutdatedCollation
+	Newer    string   // A server runs beside this data directory of a later major version, which is not in use.
 	Unread   []string // These databases have refused a login or a query, so Outdated may lack them.
 	Error    string   // A server has not answered, so Needs may lack its versions too.
 }
@@ -39,6 +40,7 @@ const EveryDatabase = ""
 // databaseMemory is what the probe of the databases keeps between its runs.
 type databaseMemory struct {
 	outdated    []OutdatedCollation
+	newer       string
 	unreadSince time.Time // Each run since this time has left something unread.
 }
 
@@ -54,6 +56,13 @@ func (d Databases) judge(t *Tracker, p *Probe) finding {
 		m.unreadSince = time.Time{}
 	}
 	m.outdated = append(slices.DeleteFunc(m.outdated, d.settles), d.Outdated...)
+	if d.Newer != "" || d.Error == "" {
+		m.newer = d.Newer
+	}
+	if m.newer != "" {
+		return finding{kind: KindOtherVersion, text: fmt.Sprintf("group %s runs an older PostgreSQL on %s than that of %s, which may have newer data",
+			t.groups[p.Group].Label(), t.node, wording.OneLine(m.newer))}
+	}
 	if len(m.outdated) == 0 && d.Error != "" {
 		return unreadVersions(t, p, d.Error, answerTime)
 	} else if len(m.outdated) == 0 {
@@ -107,6 +116,10 @@ func (s Software) judge(t *Tracker, p *Probe) finding {
 	for _, need := range t.entryOf(t.now, p.owner, p.Group).needs {
 		if slices.Contains(s.Installed, need) {
 			continue
+		}
+		if need.Name == services.Cluster {
+			return finding{kind: KindOtherVersion, text: fmt.Sprintf("group %s runs a cluster of PostgreSQL %s on %s, but %s has none in /etc/postgresql/%[2]s that it would start: it may serve old data",
+				label, need.Number, p.owner, t.node)}
 		}
 		has := "does not have it"
 		if i := slices.IndexFunc(s.Installed, func(v services.Version) bool { return v.Name == need.Name }); i >= 0 {

@@ -67,6 +67,8 @@ var faults = []struct {
 	{health.Warning, "ICU 72 on a, but b has 76", "", func(p *pair) { p.compares("postgres=15 ICU/15=72", "postgres=15 ICU/13=72 ICU/15=76") }},
 	{health.Warning, "mariadbd 10.11 on a, but b has 11.8", "", func(p *pair) { p.compares("mariadbd=10.11", "mariadbd=11.8") }},
 	{health.Warning, "postgres 17 on a, but b does not have it", "", func(p *pair) { p.compares("postgres=17", "") }},
+	{health.Warning, "b has none in /etc/postgresql/17", "", func(p *pair) { p.compares("postgres=17 cluster=17", "postgres=15 cluster=15 postgres=17") }},
+	{health.Warning, "/var/lib/postgresql/17/main, which may have newer data", "", func(p *pair) { p.databases.Newer = "/var/lib/postgresql/17/main" }},
 	{health.Warning, "collation version 2.36 and a has 2.41; the databases are: shop", "", func(p *pair) {
 		p.databases.Outdated = []proof.OutdatedCollation{{Database: "shop", Recorded: "2.36", Actual: "2.41"}}
 	}},
@@ -89,7 +91,7 @@ func TestFindingsAppearAndEndWithTheirCause(t *testing.T) {
 				}
 			}
 			p.data, p.space, p.routes, p.certificates = writing(true), healthy.space, nil, healthy.certificates
-			p.databases.Outdated, p.software.Installed = nil, p.databases.Needs
+			p.databases.Outdated, p.databases.Newer, p.software.Installed = nil, "", p.databases.Needs
 			p.run(65)
 			p.want(t, health.OK, "")
 		})
