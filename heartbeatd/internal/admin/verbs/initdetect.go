@@ -188,7 +188,7 @@ func (i *initializing) warnOfGaps(a *setup.Answers) {
 	if a.Disk != "" && len(a.Nodes) == 1 && !a.Nodes[0].Replication.IsValid() {
 		i.Printf("Note: the mirror will replicate over the clients' network. For a separate link, give --replication now.")
 	}
-	if text := a.OneNetwork(); text != "" {
+	if text := a.OneNetwork(); text != "" && (i.apply || i.offers()) {
 		i.Printf("Note: %s", text)
 	}
 	for _, text := range a.Unknowns() {

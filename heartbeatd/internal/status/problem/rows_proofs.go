@@ -78,7 +78,7 @@ var proofs = []Row{
 		Manual: "Such a certificate has expired, or is not valid yet, so clients that verify it are refused.",
 	},
 	{
-		Kind: "database_version_differs", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "database-versions-differ",
+		Kind: "database_version_differs", Severity: Warning, Rank: 190, Traits: Foresight | OwnWords | Advisory, Runbook: "database-versions-differ",
 		Next: []Step{{Text: "Install the same versions on both nodes, or continue the upgrade as its guide shows"},
 			{Text: "To rehearse a change of the data on a copy, run on {node}", Command: "hb drill --standby --before=COMMAND", On: "{node}"}},
 		Manual: `A standby has another major version of a database than the active node, or of a library with which PostgreSQL sorts its text.
