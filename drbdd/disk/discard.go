@@ -3,6 +3,9 @@ package disk
 import (
 	"bytes"
 	"cmp"
+	"fmt"
+	"os"
+	"strings"
 	"sync"
 	"unsafe"
 
@@ -32,6 +35,9 @@ func (l discardLimits) aligned(off, n int64) (from, to int64) {
 // probeDiscards finds out whether the device frees space, and whether it guarantees zeroes there.
 func (d *Disk) probeDiscards(info *blockdev.Info) {
 	d.discards.granularity = int64(info.BlockSize)
+	if d.allocated = d.isAllocatedFile(); d.allocated {
+		return
+	}
 	if !d.block {
 		// A hole after the end of the file changes nothing, and shows whether the file system has holes.
 		info.Discard = info.ReadOnly || !refused(d.fallocate(unix.FALLOC_FL_PUNCH_HOLE, info.Size+int64(info.BlockSize), 1))
@@ -46,6 +52,22 @@ func (d *Disk) probeDiscards(info *blockdev.Info) {
 		d.discards.alignment, _ = d.sysfsNumber("discard_alignment")
 	}
 	d.discards.plainThin = info.Discard && !info.DiscardZeroes && d.isPlainThin()
+}
+
+// isAllocatedFile reports whether the disk is a file without holes on ext4 or XFS, directly or through a loop device.
+// Its space is reserved on purpose: with a hole, a write would fail as soon as that file system is full.
+func (d *Disk) isAllocatedFile() bool {
+	var st unix.Stat_t
+	var fs unix.Statfs_t
+	err := cmp.Or(unix.Fstat(d.fd, &st), unix.Fstatfs(d.fd, &fs))
+	if err == nil && d.block {
+		var name []byte
+		name, err = os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/loop/backing_file", unix.Major(st.Rdev), unix.Minor(st.Rdev)))
+		file := strings.TrimSuffix(string(name), "\n")
+		err = cmp.Or(err, unix.Stat(file, &st), unix.Statfs(file, &fs))
+	}
+	return err == nil && st.Mode&unix.S_IFMT == unix.S_IFREG && st.Size > 0 && st.Blocks*512 >= st.Size &&
+		(fs.Type == unix.EXT4_SUPER_MAGIC || fs.Type == unix.XFS_SUPER_MAGIC)
 }
 
 // DiscardGranularity is the size in bytes of the smallest range that a discard frees.

@@ -111,10 +111,12 @@ func TestOnlyPlainThinVolumesAreTrusted(t *testing.T) {
 	}
 }
 
-// A hole without Unmap leaves zeroes in exactly its range, and the allocation of a file as it was.
+// A hole without Unmap leaves zeroes in exactly its range, and the allocation of a file as it was. A file that is fully
+// allocated stays so even with Unmap.
 func TestZeroesKeepTheAllocation(t *testing.T) {
 	const size, data, off, n = 8 << 20, 2 << 20, 1<<20 + 4096, 5 << 20
-	for _, name := range []string{"sparse", "preallocated", "sparse behind a loop device", "preallocated behind a loop device"} {
+	for _, name := range []string{"sparse", "preallocated", "sparse behind a loop device", "preallocated behind a loop device",
+		"preallocated and unmapped", "preallocated and unmapped behind a loop device"} {
 		t.Run(name, func(t *testing.T) {
 			engines(t, func(t *testing.T, ring *uring.Thread) {
 				file := filepath.Join(t.TempDir(), "disk")
@@ -145,6 +147,9 @@ func TestZeroesKeepTheAllocation(t *testing.T) {
 				defer func() { _ = d.Close() }()
 				done := make(chan error, 1)
 				r := &blockdev.Request{Op: blockdev.WriteZeroes, Flags: blockdev.Hole, Off: off, Len: n, Done: func(_ *blockdev.Request, err error) { done <- err }}
+				if strings.Contains(name, "unmapped") {
+					r.Flags = blockdev.Unmap
+				}
 				r.Start()
 				d.Submit(r)
 				if err := errors.Join(<-done, d.Sync(), unix.Stat(file, &after)); err != nil {

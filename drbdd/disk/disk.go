@@ -55,6 +55,8 @@ type Disk struct {
 	engine engine
 	stats  Stats
 	closed atomic.Bool
+
+	allocated bool // See isAllocatedFile.
 }
 
 // engine carries out checked requests; submit does not wait. close is called when none is

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"os"
 	"reflect"
 	"slices"
 	"testing"
@@ -29,9 +30,18 @@ func request(d *Disk, op blockdev.Op, flags blockdev.Flags) func() error {
 	}
 }
 
+// withHole makes a file sparse, because drbdd frees nothing in one that is fully allocated.
+func withHole(t *testing.T, file string) string {
+	t.Helper()
+	if err := os.Truncate(file, 2<<20); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
 func TestThreadsPassFlushAndFUAToTheKernel(t *testing.T) {
 	flushtest.Run(t, func(r *flushtest.Recorder) {
-		d := mustOpen(t, r.File("disk", 1<<20), Options{Buffered: true})
+		d := mustOpen(t, withHole(t, r.File("disk", 1<<20)), Options{Buffered: true})
 		r.Expect("a plain write", request(d, blockdev.Write, 0), "pwrite disk")
 		r.Expect("a write with FUA", request(d, blockdev.Write, blockdev.FUA), "pwrite disk RWF_DSYNC")
 		r.Expect("a flush", request(d, blockdev.Flush, 0), "fdatasync disk")
@@ -48,7 +58,7 @@ func TestRingPassesFlushAndFUAToTheKernel(t *testing.T) {
 			t.Skipf("this test needs io_uring: %v", err)
 		}
 		defer ring.Stop()
-		d := mustOpen(t, r.File("disk", 1<<20), Options{Buffered: true, Ring: ring})
+		d := mustOpen(t, withHole(t, r.File("disk", 1<<20)), Options{Buffered: true, Ring: ring})
 		r.Expect("a plain write", request(d, blockdev.Write, 0))
 		r.Expect("a write with FUA", request(d, blockdev.Write, blockdev.FUA))
 		r.Expect("a flush", request(d, blockdev.Flush, 0))

@@ -187,7 +187,7 @@ func (e *ring) close() { e.slow.close() }
 // or a flush for FUA, is for the workers.
 func (d *Disk) fallocMode(r *blockdev.Request) (mode uint32, ok bool) {
 	switch {
-	case r.Flags&blockdev.FUA != 0 || (r.Op == blockdev.Discard || r.Flags&blockdev.Hole != 0) && !d.Info().DiscardZeroes:
+	case d.allocated, r.Flags&blockdev.FUA != 0 || (r.Op == blockdev.Discard || r.Flags&blockdev.Hole != 0) && !d.Info().DiscardZeroes:
 		return 0, false
 	case mayUnmap(r):
 		return unix.FALLOC_FL_PUNCH_HOLE, true

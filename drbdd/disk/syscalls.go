@@ -104,6 +104,9 @@ func (d *Disk) fdatasync() error {
 }
 
 func (d *Disk) fallocate(mode uint32, off, n int64) error {
+	if d.allocated { // On XFS, zeroing a range frees it first.
+		return unix.EOPNOTSUPP
+	}
 	for {
 		if err := unix.Fallocate(d.fd, mode|unix.FALLOC_FL_KEEP_SIZE, off, n); err != unix.EINTR {
 			return err
