@@ -336,7 +336,7 @@ interop-kernel:
 	$(SYSTEM) INTEROP_KERNEL=1 $(GOTEST) -count=1 -timeout 30m -v -run '^(TestClockStep|TestShortMemory)$$' ./tests/pair
 
 # kernel-subset: the part of interop-kernel that test-system runs.
-KERNEL_ALONE = Udev|Layers|SerialUnplugged|CgoBuild|Reset|Watchdogs
+KERNEL_ALONE = Udev|Layers|SerialUnplugged|CgoBuild|Reset|Watchdogs|MirrorInAFile
 KERNEL_TESTS = InitialSync|Verify|Overwritten|Ublk|$(KERNEL_ALONE)
 kernel-subset:
 	$(SYSTEM) INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test($(KERNEL_TESTS))$$' ./tests/kernel

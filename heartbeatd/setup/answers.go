@@ -5,6 +5,7 @@
 package setup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -41,6 +42,7 @@ type Answers struct {
 	Address  string // of the service: IP/MASK, or IP/MASK/NIC
 	Services []string
 	Disk     string // the same name on both nodes; "": none
+	Size     int64  // Disk is created as a file of this size.
 	Mount    string
 	Binds    []string // the data directories, if there are several
 	Local    []string // data directories that stay on each node's own disk
@@ -343,7 +345,7 @@ var systemDirs = []string{
 func (a *Answers) SetDisk(s string) error {
 	disk, mount := s, a.DataDir()
 	if mount == "" && path.IsAbs(s) && len(a.Services) > 0 && (!strings.Contains(s, ":") || strings.HasPrefix(s, "/dev/disk/") && !strings.Contains(s, ":/")) {
-		return fmt.Errorf("the data directories of %s are unknown; check its spelling, start it so that they can be observed, or name them after the disk, as in %s:/srv/data", a.Services[len(a.Services)-1], s)
+		return fmt.Errorf("the data directories of %s are unknown; check its spelling, start it so that they can be observed, or name them after the disk, as in --disk=%s:/srv/data", a.Services[len(a.Services)-1], s)
 	}
 	if i := strings.Index(s, ":/"); i >= 0 { // The names in /dev/disk/by-path contain colons.
 		disk, mount = s[:i], s[i+1:]
@@ -378,6 +380,19 @@ func (a *Answers) SetDisk(s string) error {
 		a.Disk, a.Mount, a.Binds = disk, mirrorsDir+"/"+a.Slot.Resource(), dirs
 	}
 	return nil
+}
+
+// DefaultFile returns the file for the mirror of a group with these services.
+func DefaultFile(services []string) string {
+	return storage.FileDir + "/" + cmp.Or(serviceName(services), "mirror") + ".img"
+}
+
+// SetSize takes the size of the file that is to be the disk. Unless SetDisk has preceded it, it also chooses that file.
+func (a *Answers) SetSize(s string) (err error) {
+	if a.Size, err = storage.ParseSize(s); err == nil && a.Disk == "" {
+		err = a.SetDisk(DefaultFile(a.Services))
+	}
+	return err
 }
 
 // SetName takes the name of the first group, or "".
@@ -436,6 +451,10 @@ func (a *Answers) Check() error {
 		return errors.New("a single node uses no fence device, witness or gateway; name the second node too, or add them later with hb node add and hb witness")
 	case a.Disk == "" && (a.Sync || a.FSType != ""):
 		return errors.New("--sync and --fstype apply to a mirror; name its disk with --disk")
+	case a.Size > 0 && strings.HasPrefix(a.Disk, "/dev/"):
+		return errors.New("--size is for a mirror in a file; omit it, or omit the disk")
+	case a.Disk != "" && needs.Within(a.Disk, append(slices.Clone(a.Binds), a.Mount)...):
+		return fmt.Errorf("%s would be hidden by the mirror that it holds; name a file outside the data directories", a.Disk)
 	case a.Name != "" && len(a.resources()) == 0:
 		return errors.New("--name needs a group; give a service, a disk or a virtual IP")
 	case a.Disk != "" && len(a.Nodes) > 2:

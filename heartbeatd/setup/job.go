@@ -24,7 +24,7 @@ func hasPorts(word string) bool {
 
 // Job returns what hb_init --apply needs to know of the answers.
 func (a *Answers) Job() *storage.Job {
-	j := &storage.Job{Slot: a.Slot, Disk: a.Disk, Mount: a.Mount, Binds: a.Binds, Gateway: a.Gateway, Witness: a.Witness != "", Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
+	j := &storage.Job{Slot: a.Slot, Disk: a.Disk, Size: a.Size, Mount: a.Mount, Binds: a.Binds, Gateway: a.Gateway, Witness: a.Witness != "", Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
 	j.TLS, j.FSType, j.Sync = a.Encrypt && a.Disk != "", a.FSType, a.Sync
 	for _, n := range a.Nodes {
 		j.Nodes = append(j.Nodes, storage.Node{Name: n.Name, Addr: n.Addr, Replication: n.drbdAddress(), User: n.User})

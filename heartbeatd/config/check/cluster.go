@@ -29,7 +29,10 @@ func (k *checker) media() {
 			k.warn(m.Pos, fmt.Sprintf("interface %s is down", m.Link), "bring the interface up before heartbeatd starts")
 		}
 	}
-	if len(links) == 1 && len(k.c.HA.Nodes) > 1 {
+	if q := k.c.Ext.Quorum; len(links) == 1 && q.Witness != "" && q.Policy == quorum.Stop {
+		k.add(config.Info, config.Pos{}, "there is only one heartbeat link ("+links[0]+"): if it fails, only a node that reaches the witness continues",
+			"for more, add a second link, such as a direct cable or a serial line")
+	} else if len(links) == 1 && len(k.c.HA.Nodes) > 1 {
 		k.warn(config.Pos{}, "there is only one heartbeat link ("+links[0]+"): if it fails, each node declares the other dead, which risks a split brain",
 			"add a second link, such as a direct cable or a serial line")
 	}

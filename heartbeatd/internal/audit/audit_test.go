@@ -354,6 +354,31 @@ func TestMissingDiskOfAMirrorThatIsUp(t *testing.T) {
 	}
 }
 
+func TestBackingFiles(t *testing.T) {
+	const sparse, loose = "WARN /var/disk on serv-a is sparse and lacks", "WARN nothing seems to attach /dev/loop7"
+	for _, c := range []struct {
+		disk, unit string
+		size       int64
+		want       []string
+	}{
+		{"/var/disk", "", 0, nil},
+		{"/var/disk", "", 1 << 30, []string{sparse}},
+		{"/dev/loop7", "", 1 << 30, []string{loose, sparse}},
+		{"/dev/loop7", "ExecStart=losetup /dev/loop7 /var/disk", 0, nil},
+		{"/var/gone", "", 0, []string{"FAIL the file /var/gone does not exist on serv-a, so the DRBD resource r0 " + NoMetadata}},
+	} {
+		h, conf := scenario{haresources: onMirror, files: tree{"/var/disk": "data", "/dev/loop7": "", "/sys/block/loop7/loop/backing_file": "/var/disk\n",
+			"/etc/systemd/system/loop.service": c.unit}}.host(t)
+		if err := os.Truncate(h.Root+"/var/disk", max(c.size, 4)); err != nil {
+			t.Fatal(err)
+		}
+		mirrors := h.Mirrors()
+		mirrors.List[0].Disks = []string{c.disk}
+		h.Mirrors = func() config.Mirrors { return mirrors }
+		expect(t, h.Check(conf), c.want...)
+	}
+}
+
 // TestForeseeData looks into the mount point before the mirror exists, where Check cannot see the links.
 func TestForeseeData(t *testing.T) {
 	h, c := scenario{haresources: onMirror + "postgresql",

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -22,12 +23,18 @@ func (a *audit) checkMetadata() {
 			continue
 		}
 		missing := func(disk string) {
+			if !strings.HasPrefix(disk, "/dev/") { // The verbs create a file only after they have checked the configuration.
+				a.add(config.Fail, m.by.Pos, `mount its file system, correct drbd.conf, or create it with "hb disk replace"`,
+					"the file %s does not exist on %s, so the DRBD resource %s "+NoMetadata, disk, a.Name, m.Name)
+				return
+			}
 			a.add(config.Fail, m.by.Pos, "attach the disk, or correct drbd.conf", "the disk %s of the DRBD resource %s does not exist on %s", disk, m.Name, a.Name)
 		}
 		for _, disk := range m.Disks { // A mirror that is up does not read drbd.conf until the next boot.
 			if path.IsAbs(disk) && !a.exists(disk) {
 				missing(disk)
 			}
+			a.checkBackingFile(m, disk)
 		}
 		for _, area := range m.Metadata {
 			super, err := readSuper(a.Root+a.device(area.Device), area.Index)

@@ -93,7 +93,7 @@ func (k *Kernel) unpackDeb(ctx context.Context, deb, dir string) error {
 }
 
 // moduleDirs are the parts of a kernel package where our modules can be.
-var moduleDirs = regexp.MustCompile(`/kernel/(drivers/(block|md|nvme|dax|net|virtio|char|watchdog|mfd|scsi)|lib|crypto|arch/x86/crypto|net/(core|bridge|802|llc|tls)|fs/(configfs|efivarfs|fuse|overlayfs))/`)
+var moduleDirs = regexp.MustCompile(`/kernel/(drivers/(block|md|nvme|dax|net|virtio|char|watchdog|mfd|scsi)|lib|crypto|arch/x86/crypto|net/(core|bridge|802|llc|tls)|fs/(configfs|efivarfs|fuse|overlayfs|xfs))/`)
 
 func (k *Kernel) unpack(r *tar.Reader, dir string) error {
 	for {

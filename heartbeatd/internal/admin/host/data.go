@@ -12,6 +12,8 @@ import (
 
 // Data changes the disks, the file systems and the data directories of a host.
 type Data interface {
+	// Allocate creates or enlarges a file that is a disk, and fills its holes. drbdd then starts after its file system is mounted.
+	Allocate(ctx context.Context, file string, size int64) error
 	// Zero zeroes a disk from an offset on for a few seconds, and returns how far it has come.
 	Zero(ctx context.Context, disk string, from, size int64) (int64, error)
 	// Format creates a file system.
@@ -37,6 +39,10 @@ type FileSystem struct {
 	Type   string // The default is ext4.
 	UUID   string
 	Inodes int64
+}
+
+func (m *machine) Allocate(ctx context.Context, file string, size int64) error {
+	return m.change(ctx, "data.allocate", file, strconv.FormatInt(size, 10))
 }
 
 func (m *machine) Zero(ctx context.Context, disk string, from, size int64) (int64, error) {

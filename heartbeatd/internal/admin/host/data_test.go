@@ -62,7 +62,7 @@ func function(t *testing.T, dir, file, stubs string, call string) string {
 // TestZeroingDoesNotTrustADiscard plays a disk that cannot punch holes, and that accepts a discard and keeps its data.
 func TestZeroingDoesNotTrustADiscard(t *testing.T) {
 	dir := t.TempDir()
-	out := function(t, dir, "data", `fallocate() { return 1; }; blkdiscard() { [ "$1" != --zeroout ] || head -c "$5" /dev/zero >"$6"; }`,
+	out := function(t, dir, "data", `keeps_space() { false; }; fallocate() { return 1; }; blkdiscard() { [ "$1" != --zeroout ] || head -c "$5" /dev/zero >"$6"; }`,
 		"yes | head -c 1048576 >disk; zero disk 0 1048576")
 	if data, _ := os.ReadFile(filepath.Join(dir, "disk")); out != "\n1048576\n" || len(data) != 1<<20 || strings.Trim(string(data), "\x00") != "" {
 		t.Errorf("the disk is not zeroed; the script printed %q", out)
@@ -85,6 +85,24 @@ fallocate() { [ "$3" -lt $(((8 << 40) - (1 << 30))) ] && [ "$3" != $((255 << 28)
 	}
 	if next != size || len(steps) > 200 {
 		t.Errorf("%d steps have zeroed %d bytes", len(steps), next)
+	}
+}
+
+func TestAFileStaysAllocated(t *testing.T) {
+	dir := t.TempDir()
+	out := function(t, dir, "data", "order_after_mount() { :; }", `file=$PWD/new/disk; allocate "$file" 1048576; file=$PWD/new/disk
+		echo data | dd of=$file conv=notrunc status=none; allocate "$file" 3145728; file=$PWD/new/disk; head -n 1 $file
+		zero "$file" 0 3145728 >/dev/null; cmp -n 3145728 $file /dev/zero; stat -c '%a %s' $file; echo $(($(stat -c '%b * %B >= %s' $file)))`)
+	if out != "data\n600 3145728\n1\n" {
+		t.Errorf("the script printed %q", out)
+	}
+	disk := parseFacts(function(t, dir, "facts", "", `set +e; disk "$PWD/new/disk"`), Inquiry{}).Disk
+	missing := parseFacts(function(t, dir, "facts", "", `set +e; disk "$PWD/no/disk"`), Inquiry{}).Disk
+	if f := disk.File; disk.Size != 3<<20 || disk.Dirty || f == nil || !f.Exists || f.Allocated < disk.Size || f.Obstacle != "" || disk.ID != missing.Planned(3<<20).ID {
+		t.Errorf("the file is %+v with %+v", disk, f)
+	}
+	if f := missing.File; missing.Size != 0 || f == nil || f.Exists || f.Free == 0 || f.Type == "" {
+		t.Errorf("a missing file is %+v with %+v", missing, f)
 	}
 }
 

@@ -184,6 +184,8 @@ func parseFacts(out string, q Inquiry) storage.Facts {
 			*texts[key] = value
 		case lists[key] != nil:
 			*lists[key] = append(*lists[key], value)
+		case key == "file-obstacle" && f.Disk.File != nil:
+			f.Disk.File.Obstacle = value
 		case key == "fingerprint":
 			f.Data.Fingerprint = strings.TrimSpace(f.Data.Fingerprint + " " + value)
 		case key == "unwritable":
@@ -229,6 +231,12 @@ func parseFields(f *storage.Facts, q Inquiry, key string, w []string) {
 	case "lacks":
 		if number < int64(len(q.Needs)) {
 			f.Lacks = append(f.Lacks, q.Needs[number])
+		}
+	case "file":
+		f.Disk.File = &storage.File{Type: w[0], Free: parseSize(w[1]), Total: parseSize(w[2])}
+	case "file-allocated":
+		if f.Disk.File != nil {
+			f.Disk.File.Exists, f.Disk.File.Allocated = true, number
 		}
 	case "disk-size":
 		f.Disk.Size = number

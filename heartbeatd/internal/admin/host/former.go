@@ -2,6 +2,8 @@ package host
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -31,6 +33,9 @@ func (l *local) Outside(ctx context.Context, disk string) (storage.Outside, erro
 	isDisk := unix.Stat(disk, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK
 	for _, m := range table {
 		onDisk := isDisk && unix.Mkdev(uint32(m.Major), uint32(m.Minor)) == uint64(st.Rdev) //nolint:unconvert // Its type depends on the architecture.
+		if backing, err := os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/loop/backing_file", m.Major, m.Minor)); err == nil && !isDisk {
+			onDisk = l.SameFile(strings.TrimSuffix(string(backing), "\n"), disk)
+		}
 		o.Mounts = append(o.Mounts, storage.Mount{Source: m.Source, Dir: m.Mountpoint, Root: m.Root, OnDisk: onDisk})
 	}
 	o.Fstab, err = l.ReadText(ctx, Fstab)

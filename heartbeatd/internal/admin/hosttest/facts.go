@@ -1,6 +1,7 @@
 package hosttest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -67,6 +68,17 @@ func (n *Node) services(targets []storage.Target) []storage.ServiceFacts {
 
 func (n *Node) disk(name string) (f storage.Disk) {
 	d := n.Disks[name]
+	if !strings.HasPrefix(name, "/dev/") {
+		f.File = &storage.File{Exists: d != nil, Type: cmp.Or(n.SystemType, "ext4"), Total: SystemSize, Free: SystemSize}
+		for other, disk := range n.Disks {
+			if other == name {
+				f.File.Allocated = disk.Size
+			}
+			if !strings.HasPrefix(other, "/dev/") {
+				f.File.Free -= disk.Size
+			}
+		}
+	}
 	if d == nil {
 		return f
 	}

@@ -18,6 +18,9 @@ import (
 // Dir is heartbeat's configuration directory on every node.
 const Dir = config.HADir
 
+// SystemSize is that of the file system that has the files of a node.
+const SystemSize = 20 << 30
+
 // Node is a machine.
 type Node struct {
 	Name    string
@@ -31,6 +34,7 @@ type Node struct {
 	Daemon  *Daemon // It is nil if heartbeat is not running.
 	Trusts  map[string]bool
 
+	SystemType     string           // This is the type of that file system. The default is ext4.
 	WatchdogDriver storage.Watchdog // Files says whether the device exists.
 	FirewallRules  storage.Firewall
 

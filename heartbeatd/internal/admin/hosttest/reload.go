@@ -41,6 +41,10 @@ func (h *twin) preview(set files.Set) plan.Preview {
 	if why := h.refusal(set); why != "" {
 		return plan.Preview{Refusal: why}
 	}
+	if next, err := set.Config(h.filesEnv()); err == nil && next.Ext.Quorum.Witness != "" && next.Ext.Quorum.Witness == h.Daemon.conf.Ext.Quorum.Witness &&
+		h.witnessAnswers(h.Daemon.conf) && !h.witnessAnswers(next) {
+		return plan.Preview{Refusal: "the witness does not answer with the new files"}
+	}
 	steps, err := h.plan(set)
 	if err != nil {
 		return plan.Preview{Refusal: err.Error()}

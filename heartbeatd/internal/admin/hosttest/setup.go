@@ -38,6 +38,17 @@ func (h *twin) Zero(ctx context.Context, disk string, _, size int64) (int64, err
 	})
 }
 
+func (h *twin) Allocate(ctx context.Context, file string, size int64) error {
+	return h.do(ctx, "Allocate", func() error {
+		if d := h.Disks[file]; d == nil {
+			h.Disks[file] = &Disk{Size: size}
+		} else if size > d.Size {
+			d.Enlarge(size)
+		}
+		return nil
+	})
+}
+
 // writableDisk returns the disk behind a device that can be opened for writing.
 func (n *Node) writableDisk(device string) (*Disk, error) {
 	m := n.mirrorAt(device)

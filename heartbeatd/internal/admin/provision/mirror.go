@@ -29,10 +29,21 @@ func (c *Cluster) takeDown(ctx context.Context, h host.Host) error {
 	return h.TakeDownMirror(ctx, c.Job.Resource())
 }
 
+// allocate does nothing for a block device.
+func (c *Cluster) allocate(ctx context.Context, s *storage.State, n int) error {
+	if d := s.Facts[n].Disk; d.File != nil {
+		return c.on(n).Allocate(ctx, c.Job.Disk, d.Size)
+	}
+	return nil
+}
+
 // wipe removes the signatures from the disk of a node.
-func (c *Cluster) wipe(ctx context.Context, n int) error {
+func (c *Cluster) wipe(ctx context.Context, s *storage.State, n int) error {
 	h := c.on(n)
 	if err := c.takeDown(ctx, h); err != nil {
+		return err
+	}
+	if err := c.allocate(ctx, s, n); err != nil {
 		return err
 	}
 	return h.WipeDisk(ctx, c.Job.Disk)
@@ -42,7 +53,7 @@ func (c *Cluster) wipe(ctx context.Context, n int) error {
 // stayed untouched meanwhile, and the mirror would never notice that its copies differ.
 func (c *Cluster) erase(ctx context.Context, s *storage.State, nodes []int) error {
 	for _, n := range nodes {
-		if err := c.wipe(ctx, n); err != nil {
+		if err := c.wipe(ctx, s, n); err != nil {
 			return err
 		}
 	}

@@ -107,8 +107,11 @@ func (c *Cluster) performOn(ctx context.Context, s *storage.State, kind storage.
 		return c.Check()
 
 	case storage.Wipe:
-		return c.wipe(ctx, n)
+		return c.wipe(ctx, s, n)
 	case storage.Release:
+		if s.Job.InPlace() { // Outside the cluster, fstrim may have punched holes.
+			return do(func() error { return c.release(ctx) }, func() error { return c.allocate(ctx, s, n) })
+		}
 		return c.release(ctx)
 	case storage.ForceSource:
 		return c.forceSource(ctx, h)

@@ -110,6 +110,7 @@ func (c *Cluster) Examine(ctx context.Context) (*storage.State, error) {
 		if err != nil {
 			return nil, err
 		}
+		f.Disk = f.Disk.Planned(c.Job.Size)
 		s.Facts = append(s.Facts, f)
 		q.Original, q.Owners = false, s.Facts[0].Data.Owners
 	}

@@ -50,6 +50,7 @@ type Job struct {
 	Nodes    []Node // the first is the node that has the data
 	Services []Service
 	Disk     string // "" without a mirror
+	Size     int64  `json:",omitempty"` // If Disk does not exist, it is created as a file of this size.
 	Mount    string
 	Binds    []string `json:",omitempty"` // With several data directories, each DIR is a bind mount of Mount/DIR.
 	FSType   string   `json:",omitempty"` // It is empty for ext4.
@@ -123,7 +124,7 @@ func (j *Job) MountPoints() []string {
 
 // SameStorage reports whether the progress of one job also counts for the other.
 func (j *Job) SameStorage(o *Job) bool {
-	return j.Disk == o.Disk && j.Mount == o.Mount && j.FSType == o.FSType && slices.Equal(j.Binds, o.Binds) && slices.EqualFunc(j.Nodes, o.Nodes, func(a, b Node) bool { return a.Name == b.Name })
+	return j.Disk == o.Disk && j.Size == o.Size && j.Mount == o.Mount && j.FSType == o.FSType && slices.Equal(j.Binds, o.Binds) && slices.EqualFunc(j.Nodes, o.Nodes, func(a, b Node) bool { return a.Name == b.Name })
 }
 
 // Hints returns what the operator may still have to configure in the services themselves.
@@ -231,7 +232,8 @@ func (s ServiceFacts) RunningUnits() []string {
 type Disk struct {
 	ID         string   // its size and serial number, as far as it has one
 	Stable     string   // a name that survives a reboot, if the given one may not
-	Size       int64    // 0 if it is not a block device
+	Size       int64    // 0 if it is neither a block device nor a file
+	File       *File    // It is nil for a block device, and for any name in /dev.
 	Users      []string // mounts, holders and the like
 	Signatures []string // as wipefs names them
 	Dirty      bool     // its first or last MiB is not all zeroes

@@ -38,6 +38,9 @@ func ManualSteps(job *Job, systemd bool, diskSize int64) (list []Command) {
 			add(true, "/etc/init.d/%s stop; update-rc.d %[1]s disable", s.Word)
 		}
 	}
+	if job.Size > 0 {
+		add(true, "(umask 077; fallocate -l %d %s)", job.Size, job.Disk)
+	}
 	if job.Disk != "" {
 		add(true, "mkdir -p %s; %s   # ERASES %s", strings.Join(job.MountPoints(), " "), job.createMetadataCommand(diskSize), job.Disk)
 		add(true, `printf '\nevict-after %s\n' >>%s   # continue without a hung disk or link`, DefaultEviction, DrbddSettingsFile)

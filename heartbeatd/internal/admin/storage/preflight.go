@@ -97,8 +97,10 @@ func (s *State) JoinRefusals(n int) []Refusal {
 // DiskRefusals returns why the disk of a node cannot become part of a mirror, whatever it holds.
 func (s *State) DiskRefusals(n int) []Refusal {
 	p, f := &preflight{State: s}, &s.Facts[n]
+	p.fileRefusals(n)
 	switch {
-	case f.Disk.Size == 0:
+	case len(p.list) > 0:
+	case f.Disk.Size == 0 && f.Disk.File == nil:
 		p.refuse(n, s.Job.Disk+" is not a block device", "attach the disk or correct its name, which must be the same on both nodes (see lsblk)")
 	case len(f.Disk.Users) > 0 && !f.Mirror.Up:
 		p.refuse(n, s.Job.Disk+" is in use: "+strings.Join(f.Disk.Users, ", "), "choose another disk, or release this one")

@@ -253,7 +253,7 @@ func (s *steps) mirror() {
 	if len(all) > 1 {
 		why = " Two disks that read as zeroes need no initial sync."
 	}
-	s.add(Erase, all, "Erase %s on %s.%s", s.Job.Disk, s.names(all), why)
+	s.add(Erase, all, "%s %s on %s.%s", s.eraseVerb(), s.Job.Disk, s.names(all), why)
 	s.add(CreateMetadata, all, "Create the DRBD metadata.")
 	s.connect()
 	s.add(SkipSync, here, "")

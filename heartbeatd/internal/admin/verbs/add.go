@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
 )
@@ -28,6 +29,7 @@ A socket, timer or path unit that starts a service joins the group. The other gr
 
 With --disk, it creates a mirror with the next free resource name, device and TCP port (7789 for the second mirror).
 The directories default to those that the service's settings or StateDirectory= name, or in which it has files open for writing.
+With --size, the mirror is in a new file, which is /var/lib/drbd/SERVICE.img unless --disk names another.
 It refuses directories that omit such data, unless --unmirrored names it.
 It then stops the services, copies their data onto the mirror, verifies the copy, and starts the group.
 The original data stays below the mount point; see THE ORIGINAL DATA in hb_init(8).
@@ -58,13 +60,13 @@ Repeat the command, or go back to the original data with "hb remove SERVICE".`,
 	Options: getopt.Table{
 		{Name: "disk", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"},
 		{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE"},
-		nameOption, fstypeOption, syncOption, localOption,
+		sizeOption, nameOption, fstypeOption, syncOption, localOption,
 		{Name: "from", Value: "NODE", Help: "the node that has the data"},
-		{Name: "replication", Value: "NODE=IP", Help: "a node's address for the mirror\n(default: that of the first mirror)"},
+		{Name: "replication", Value: "NODE=IP", Help: "a node's address for the mirror\n(default: the first mirror's, or the only network)"},
 		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
 		{Name: "resume", Help: "only finish an addition that was interrupted"},
 	},
-	Synonyms: map[string]string{"--f": "--from"},
+	Synonyms: map[string]string{"--f": "--from", "--s": "--sync"},
 	Run:      func(ctx context.Context, c *call) error { return c.add(ctx) },
 }
 
@@ -151,6 +153,13 @@ func (c *call) guard(ctx context.Context, conf *config.Config, mirrors *drbd.Con
 }
 
 func (c *call) add(ctx context.Context) error {
+	if c.has("size") && !c.has("disk") {
+		named := c.Args
+		if len(named) == 2 && named[0] == "vm" {
+			named = named[1:]
+		}
+		c.options["disk"] = []string{setup.DefaultFile(named)}
+	}
 	if err := c.readGuestOperands(); err != nil {
 		return err
 	}
@@ -187,7 +196,7 @@ func (c *call) addHere(ctx context.Context, old *addition) error {
 		return err
 	}
 	request := groupRequest{Nodes: c.Reached(), Services: c.Args, Disk: c.value("disk"), VIP: c.value("vip"), Replication: c.options["replication"],
-		Layout: c.Here.Layout, Name: c.value("name"), FSType: c.value("fstype"), Sync: c.has("sync"), Local: c.options["unmirrored"]}
+		Layout: c.Here.Layout, Size: c.value("size"), Name: c.value("name"), FSType: c.value("fstype"), Sync: c.has("sync"), Local: c.options["unmirrored"]}
 	g, err := request.existing(conf, mirrors)
 	if err != nil {
 		return err
@@ -228,6 +237,11 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 		former = old.Job.Former
 	} else if former, err = c.findFormer(ctx, &request); err != nil {
 		return nil, err
+	}
+	if old.Job == nil && request.Disk != "" && len(request.Replication)+len(mirrors.Resources) == 0 {
+		if request.Replication, err = c.onlyNetwork(ctx, conf.HA); err != nil {
+			return nil, err
+		}
 	}
 	answers, err := request.answers(mirrors, old)
 	if err != nil {

@@ -25,6 +25,7 @@ type groupRequest struct {
 	Services     []string
 	Disk, VIP    string
 	Name, FSType string
+	Size         string
 	Sync         bool
 	Replication  []string
 	Local        []string
@@ -106,6 +107,9 @@ func (r groupRequest) continuing(old *addition) groupRequest {
 	if old.Job.Disk == "" {
 		return r
 	}
+	if r.Size == "" && old.Job.Size > 0 {
+		r.Size = fmt.Sprint(old.Job.Size>>20, "M")
+	}
 	if r.Disk == "" || r.Disk == old.Job.Disk {
 		r.Disk = old.Job.Disk + ":" + strings.Join(old.Job.Dirs(), ",")
 	}
@@ -132,6 +136,9 @@ func (r groupRequest) fill(a *setup.Answers) (err error) {
 		for _, pair := range r.Replication {
 			err = cmp.Or(err, a.SetReplication(pair))
 		}
+	}
+	if r.Size != "" {
+		err = cmp.Or(err, a.SetSize(r.Size))
 	}
 	a.Sync = r.Sync
 	return cmp.Or(err, a.SetName(r.Name), a.SetFSType(r.FSType), a.Check())

@@ -71,10 +71,13 @@ func doubtSource(s *storage.State) error {
 // addOn lets a peer run the verb. It runs to its end there even if this process is killed.
 func (c *call) addOn(ctx context.Context, node string) error {
 	words := []string{"add", "--from=" + node}
-	for _, name := range []string{"disk", "vip", "replication", "overwrite"} {
+	for _, name := range []string{"disk", "size", "vip", "replication", "overwrite", "name", "fstype", "unmirrored"} {
 		for _, value := range c.options[name] {
 			words = append(words, "--"+name+"="+value)
 		}
+	}
+	if c.has("sync") {
+		words = append(words, "--sync")
 	}
 	relay := func(ctx context.Context, mode string) error {
 		return c.relay(ctx, node, slices.Concat(words, []string{mode, "--"}, c.Args))

@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/internal/getopt"
@@ -23,12 +24,13 @@ import (
 
 var diskGrowVerb = verb{
 	Name: "disk grow", Operands: "GROUP", Summary: "grow a mirror after its disks were enlarged",
-	Details: `First enlarge the backing disk on each node, for example with lvextend. This verb then grows the group's mirrors and their
+	Details: `First enlarge the backing disk on each node, for example with lvextend, or give --size for a mirror in a file. This verb then grows the group's mirrors and their
 file systems (ext4, XFS or Btrfs) while the group runs. The standby cannot take over until the added space is synchronized.
 
 If the kernel cannot grow the device or the file system while it is in use, run "hb stop GROUP" before and "hb start GROUP" afterwards.
 The verb fails if only one node has a larger disk.`,
-	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.growDisks(ctx)) },
+	Options: getopt.Table{{Name: "size", Value: "SIZE", Help: "first enlarge the mirror's file on each node to SIZE"}},
+	Run:     func(ctx context.Context, c *call) error { return c.conclude(ctx, c.growDisks(ctx)) },
 }
 
 var newDiskOptions = getopt.Table{
@@ -40,7 +42,7 @@ var diskReplaceVerb = verb{
 	Name: "disk replace", Operands: "GROUP [NODE]", Summary: "synchronize a new disk after a disk failure",
 	Details: `First exchange the failed disk of NODE for one that is at least as large. This verb then creates the DRBD metadata on it, attaches it,
 and waits until it has all data. The group keeps running. NODE defaults to the node whose disk is not UpToDate.
-A disk that holds an older copy of the mirror only gets the changes.
+A disk that holds an older copy of the mirror only gets the changes. A file that is missing is created with the size of the peer's.
 
 The peer's disk must be UpToDate. The verb never erases a disk that is attached or that has newer data than the peer.
 To replace a disk that still works, first run "drbdadm detach MIRROR" on its node.`,
@@ -119,7 +121,10 @@ func (c *call) growDisks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var steps []run.Step
+	steps, err := c.enlargeFiles(ctx, g)
+	if err != nil {
+		return err
+	}
 	var limit error
 	for _, m := range g.mirrors {
 		more, err := disks.Grow(m, g.Label(), g.view.Disabled && g.view.State == "stopped")
@@ -134,6 +139,38 @@ func (c *call) growDisks(ctx context.Context) error {
 		limit = nil
 	}
 	return cmp.Or(c.Do(ctx, append(steps, c.syncStep(g.mirrors))), limit)
+}
+
+// enlargeFiles returns the steps for --size.
+func (c *call) enlargeFiles(ctx context.Context, g *mirroredGroup) ([]run.Step, error) {
+	size, err := c.size()
+	if err != nil || size == 0 {
+		return nil, err
+	} else if len(g.mirrors) > 1 {
+		return nil, usageError("group %s has several mirrors; enlarge their files with fallocate -l on each node, and omit --size", g.Label())
+	}
+	var found []storage.Disk
+	for _, own := range g.mirrors[0] {
+		disk, err := c.On(own.Node).Disk(ctx, own.Volume.Disk)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, disk)
+	}
+	steps, err := disks.Enlarge(g.mirrors[0], found, size)
+	return c.diskSteps(steps...), err
+}
+
+// size returns the value of --size, or 0.
+func (c *call) size() (int64, error) {
+	if !c.has("size") {
+		return 0, nil
+	}
+	size, err := storage.ParseSize(c.value("size"))
+	if err != nil {
+		return 0, usageError("--size: %v", err)
+	}
+	return size, nil
 }
 
 func (c *call) replaceDisks(ctx context.Context) error {

@@ -70,8 +70,10 @@ func (c *call) diskSteps(list ...disks.Step) (steps []run.Step) {
 	return steps
 }
 
-func performDiskStep(ctx context.Context, h host.Mirrors, s disks.Step) error {
+func performDiskStep(ctx context.Context, h host.Host, s disks.Step) error {
 	switch own := s.Copy; s.Action {
+	case disks.Allocate:
+		return h.Allocate(ctx, own.Volume.Disk, s.FileSize)
 	case disks.Erase:
 		if err := h.ReleaseDisk(ctx, own); err != nil { // It looks again, because the operator may have taken long to agree.
 			return err

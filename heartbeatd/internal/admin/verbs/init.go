@@ -26,6 +26,7 @@ var (
 	nameOption   = getopt.Row{Name: "name", Value: "GROUP", Help: "the group's name (default: after its service)"}
 	fstypeOption = getopt.Row{Name: "fstype", Value: "ext4|xfs", Help: "the mirror's file system (default: ext4)"}
 	syncOption   = getopt.Row{Name: "sync", Help: "mount it with sync, so that uploads are safe"}
+	sizeOption   = getopt.Row{Name: "size", Value: "SIZE", Help: "keep the mirror in a new file of SIZE, such as 10G"}
 	localOption  = getopt.Row{Name: "unmirrored", Value: "DIR", Help: "accept that the data in DIR does not fail over"}
 )
 
@@ -39,6 +40,7 @@ var answerOptions = []struct {
 	{getopt.Row{Name: "service", Value: "NAME", Help: "a systemd unit or resource script; repeat in start order"}, (*setup.Answers).AddService},
 	{localOption, (*setup.Answers).AddLocal},
 	{getopt.Row{Name: "drbd", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"}, (*setup.Answers).SetDisk},
+	{sizeOption, (*setup.Answers).SetSize},
 	{nameOption, (*setup.Answers).SetName},
 	{fstypeOption, (*setup.Answers).SetFSType},
 	{syncOption, func(a *setup.Answers, _ string) error { a.Sync = true; return nil }},
@@ -294,7 +296,7 @@ func (i *initializing) answers(ctx context.Context) (*setup.Answers, error) {
 		}
 	}
 	for _, o := range answerOptions {
-		if asks && !i.has(o.Name) {
+		if asks && !i.has(o.Name) && (o.Name != "drbd" || !i.has("size")) {
 			if err := i.ask(ctx, a, o.Name); err != nil {
 				return nil, err
 			}

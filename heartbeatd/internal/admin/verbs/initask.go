@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/redact"
 )
@@ -133,15 +134,20 @@ func (i *initializing) askDisk(ctx context.Context, a *setup.Answers) error {
 	}
 	if disks := i.Here.BlankDisks(ctx); len(disks) > 0 {
 		i.Printf("These disks of this machine look unused: %s", strings.Join(disks, ", "))
+	} else {
+		i.Printf("Without a spare disk, give a size such as 10G, and the mirror is kept in a file.")
 	}
 	disk := ""
 	err := i.prompt(ctx, a, "Disk for the DRBD mirror, with the same name on both nodes, such as /dev/sdb", "none", func(s string) error {
+		if size, err := storage.ParseSize(s); err == nil {
+			a.Size, s = size, setup.DefaultFile(a.Services)
+		}
 		if strings.Contains(s, ":/") {
 			return a.SetDisk(s)
 		}
 		trial := *a
 		if trial.SetDisk(s+":/srv") != nil {
-			return fmt.Errorf("%q is not a valid disk; give the path of a block device", s)
+			return fmt.Errorf("%q is not a valid disk; give the path of a block device, or the size of a new file, such as 10G", s)
 		}
 		disk = s
 		return nil

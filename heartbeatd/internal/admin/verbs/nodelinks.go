@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
@@ -50,6 +51,26 @@ func (c *call) linksOn(ctx context.Context, node string, ha *config.HA) (names l
 		names[m.Link] = name
 	}
 	return names, theirs, nil
+}
+
+// onlyNetwork returns NODE=ADDRESS for each node if the heartbeats have a single link, and otherwise nothing.
+func (c *call) onlyNetwork(ctx context.Context, ha *config.HA) (pairs []string, _ error) {
+	links, _ := design.Links(ha)
+	for _, node := range c.Nodes {
+		names, addresses, err := c.linksOn(ctx, node, ha)
+		if err != nil || len(links) != 1 {
+			return nil, err
+		}
+		own := storage.LinkAddresses(addresses[names[links[0]]])
+		listed := slices.IndexFunc(own, func(p netip.Prefix) bool {
+			return slices.ContainsFunc(ha.Media, func(m config.MediaSpec) bool { return m.Addr == p.Addr() })
+		})
+		if listed < 0 && len(own) != 1 { // One of them may be a virtual IP.
+			return nil, nil
+		}
+		pairs = append(pairs, node+"="+own[max(listed, 0)].Addr().String())
+	}
+	return pairs, nil
 }
 
 // linkWithTarget returns the interface that has the address of a ucast line of a link, or "".

@@ -79,14 +79,13 @@ func (c *call) rekey(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	hosts := slices.Clone(c.Nodes)
+	hosts, byHand := slices.Clone(c.Nodes), false
 	if conf.Ext.Quorum.HasBucket() { // Its object must get the new signature.
 		if err := c.checkBucket(ctx, conf); err != nil {
 			return err
 		}
 	} else if host := conf.Ext.Quorum.Witness; host != "" {
-		byHand, err := c.ReachWitnessForKeys(ctx, conf.Ext.Quorum)
-		if err != nil {
+		if byHand, err = c.ReachWitnessForKeys(ctx, conf.Ext.Quorum); err != nil {
 			return fmt.Errorf("nothing was changed, because the witness needs the new key too: %w", err)
 		}
 		if byHand {
@@ -107,6 +106,11 @@ func (c *call) rekey(ctx context.Context) error {
 		return err
 	}
 	for i, text := range []string{"Add a new key to authkeys on " + change.List(hosts) + ".", "Sign with the new key.", "Remove the old keys."} {
+		if byHand && i == 1 { // The nodes refuse to sign with a key that the witness lacks.
+			steps = append(steps, run.Step{Text: "Wait until you have given the witness the new key.", Run: func(ctx context.Context) error {
+				return c.CarryKeys(ctx, conf, phases[0], phases[1])
+			}})
+		}
 		files[config.AuthkeysName] = phases[i]
 		step(text)
 	}

@@ -44,6 +44,7 @@ The old /etc is kept in ` + restoreDir + `. If the disks, the links or the fence
 edit the files there, and repeat it.`,
 	Options: getopt.Table{
 		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
+		{Name: "size", Value: "SIZE", Help: "the size of each mirror's file that does not exist"},
 		{Name: "no-start", Help: "do not start the cluster until the verb is\nrepeated without this option"},
 	},
 	Run: func(ctx context.Context, c *call) error { return c.restore(ctx) },
@@ -182,6 +183,10 @@ func (r *restoration) examine(ctx context.Context) error {
 	if r.progress.Stage >= storage.Released {
 		return nil
 	}
+	size, err := r.size()
+	if err != nil {
+		return err
+	}
 	var refusals []storage.Refusal
 	r.states = nil
 	for _, node := range r.Reached() {
@@ -194,6 +199,7 @@ func (r *restoration) examine(ctx context.Context) error {
 			return err
 		}
 		for _, s := range states {
+			s.Facts[1].Disk = s.Facts[1].Disk.Planned(size)
 			list = append(list, s.JoinRefusals(1)...)
 			if s.Facts[1].HeartbeatRunning {
 				list = append(list, storage.Refusal{Problem: node + ": heartbeat is running, so the node is in use", Remedy: `see "hb status" there`})

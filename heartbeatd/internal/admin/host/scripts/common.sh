@@ -30,17 +30,20 @@ each() { for call; do eval "$call"; done; }
 
 same_file() { [ -n "$1" ] && [ "$(readlink -m "$1")" = "$(readlink -m "$2")" ]; }
 
+disk_size() { if [ -f "$1" ]; then stat -L -c %s "$1"; else blockdev --getsize64 "$1"; fi; }
+
 # read_block DISK NUMBER prints 4 KiB from the disk, and not from the page cache. The dd of uutils cannot use iflag=direct.
 # The flush also writes out a mounted file system, so its timeout does not show that the disk is bad.
+# A file needs no flush, because drbdd's writes invalidate its cached pages.
 read_block() {
-	timeout 10 blockdev --flushbufs "$1" || [ $? = 124 ] || return 1
+	[ -f "$1" ] || timeout 10 blockdev --flushbufs "$1" || [ $? = 124 ] || return 1
 	timeout 10 dd if="$1" bs=4096 skip="$2" count=1 status=none
 }
 
 # has_metadata DISK: looks for the magic number of DRBD's super block, and sets $block to its place. Since util-linux 2.40,
 # wipefs and blkid overlook a super block that has drbdd's additional fields.
 has_metadata() {
-	block=$(($(blockdev --getsize64 "$1") / 4096 - 1))
+	block=$(($(disk_size "$1") / 4096 - 1))
 	[ "$block" -ge 0 ] || return 1
 	case $(read_block "$1" "$block" | od -An -tx1 -j60 -N4) in
 	*'83 74 02 6'[bcd]) ;;

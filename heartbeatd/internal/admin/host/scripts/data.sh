@@ -7,17 +7,48 @@ read_clock() {
 	now=${now%.*}${now#*.}
 }
 
+# allocate FILE SIZE never overwrites or shortens the file. A new one appears only with its full size.
+allocate() {
+	mkdir -p "${1%/*}"
+	file=$1
+	[ -e "$1" ] || { file=$1.new && rm -f "$file" && (umask 077 && : >"$file"); }
+	fallocate -l "$2" "$file" || { [ "$file" = "$1" ] || rm -f "$file"; exit 1; }
+	[ "$file" = "$1" ] || mv "$file" "$1"
+	sync -f "$1"
+	order_after_mount "$(findmnt -fn -d backward -o TARGET -T "$1")"
+}
+
+# order_after_mount DIRECTORY: local-fs.target leaves out a mount with nofail. RequiresMountsFor= would let the failure of
+# this mount stop the other mirrors too.
+order_after_mount() {
+	[ "$1" != / ] && [ -d /run/systemd/system ] || return 0
+	unit=$(systemd-escape -p --suffix=mount "$1")
+	mkdir -p /etc/systemd/system/drbdd.service.d
+	printf '# A mirror is in a file on this file system.\n[Unit]\nWants=%s\nAfter=%s\n' "$unit" "$unit" >"/etc/systemd/system/drbdd.service.d/$unit.conf"
+	sync -f /etc
+	systemctl daemon-reload
+}
+
+# keeps_space DISK: succeeds for a file, and for a loop device on one that is allocated.
+keeps_space() {
+	[ ! -f "$1" ] || return 0
+	backing=$(cat "/sys/block/$(basename "$(readlink -f "$1")")/loop/backing_file" 2>/dev/null) && [ -f "$backing" ] &&
+		[ $(($(stat -c '%b * %B - %s' "$backing"))) -ge 0 ]
+}
+
 # zero DISK OFFSET SIZE: works for a few seconds, and prints how far it has come. It tries the methods in the order of
 # their cost. On a block device, punching a hole succeeds only if the device guarantees zeroes. A discard guarantees
 # nothing, so the range is read back. Only the last method allocates space on a thin volume. The step grows while holes
-# are punched quickly.
+# are punched quickly. A file is really written: otherwise the first write to each block would wait for the journal.
 zero() {
 	least=268435456 most=68719476736
 	read_clock
 	at=$2 step=$least end=$((now + 1000))
 	while [ "$at" -lt "$3" ] && [ "$now" -lt "$end" ]; do
 		began=$now length=$(($3 - at > step ? step : $3 - at))
-		if fallocate --punch-hole -o "$at" -l "$length" "$1" 2>/dev/null; then
+		if keeps_space "$1"; then
+			head -c "$length" /dev/zero | dd of="$1" bs=1M seek=$((at / 1048576)) iflag=fullblock conv=notrunc,fsync status=none
+		elif fallocate --punch-hole -o "$at" -l "$length" "$1" 2>/dev/null; then
 			step=$((step < most ? step * 2 : most))
 		else
 			step=$least length=$((length > least ? least : length))

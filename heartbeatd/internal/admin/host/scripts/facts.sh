@@ -202,24 +202,56 @@ stable_name() {
 	done
 }
 
-disk() {
-	[ -b "$1" ] || return 0
-	size=$(blockdev --getsize64 "$1") || fail "$1 cannot be read"
-	fact disk-size "$size"
-	fact disk-id "$size" "$(lsblk -dnro WWN,SERIAL "$1" 2>/dev/null)"
-	real=$(readlink -f "$1")
-	stable_name "$1" "$real" /dev/disk
-	number=$(printf '%d:%d' "0x$(stat -c %t "$real")" "0x$(stat -c %T "$real")")
+# file_place PATH describes a regular file, or the place where it would be.
+file_place() {
+	at=$1
+	while [ ! -e "$at" ]; do at=$(dirname "$at"); done
+	fact file "$(findmnt -fn -d backward -o FSTYPE -T "$at")" "$(($(stat -f -c '%a * %S' "$at")))" "$(($(stat -f -c '%b * %S' "$at")))"
+	[ ! -f "$1" ] || fact file-allocated "$(($(stat -L -c '%b * %B' "$1")))"
+	{
+		[ ! -e "$1" ] || [ -f "$1" ] || echo "is not a regular file"
+		[ -w "$at" ] || echo "cannot be written"
+		findmnt -fn -d backward -o SOURCE -T "$at" | grep -q '^/dev/drbd' && echo "is on a mirror"
+		[ -f "$1" ] && filefrag -v "$1" 2>/dev/null | grep -q '^ *[0-9]*:.*shared' && echo "shares blocks with a copy, so overwriting it needs space"
+		findmnt --fstab -rn -o TARGET | while read -r dir; do
+			case $1 in "$dir"/*) mountpoint -q "$dir" || echo "is below $dir, which is not mounted" ;; esac
+		done
+	} | facts file-obstacle
+}
+
+# file_users FILE
+file_users() {
+	losetup -nO NAME -j "$1" | while read -r loop _; do
+		[ -b "$loop" ] || continue # It is that of another container, which has a file of the same name.
+		findmnt -rn -o TARGET -S "$loop" | sed 's/^/mounted on /' | grep . || echo "attached to $loop"
+	done
+}
+
+# device_users DEVICE
+device_users() {
+	number=$(printf '%d:%d' "0x$(stat -c %t "$1")" "0x$(stat -c %T "$1")")
 	sys=/sys/dev/block/$number
 	for d in "$sys" "$sys"/*; do # the disk and its partitions
 		[ "$d" = "$sys" ] || [ -e "$d/partition" ] || continue
 		awk -v n="$(cat "$d/dev" 2>/dev/null || echo "$number")" '$3 == n { print "mounted on", $5 }' /proc/self/mountinfo
 		for holder in "$d"/holders/*; do [ ! -e "$holder" ] || echo "held by ${holder##*/}"; done
-	done | facts disk-user
+	done
+	[ "$(blockdev --getro "$1")" = 0 ] || echo "read-only"
+}
+
+disk() {
+	case $1 in /dev/*) [ -b "$1" ] || return 0 ;; esac
+	[ -b "$1" ] || file_place "$1"
+	[ -b "$1" ] || [ -f "$1" ] || return 0
+	size=$(disk_size "$1") || fail "$1 cannot be read"
+	fact disk-size "$size"
+	fact disk-id "$size" "$(lsblk -dnro WWN,SERIAL "$1" 2>/dev/null)"
+	real=$(readlink -f "$1")
+	stable_name "$1" "$real" /dev/disk
 	{
+		if [ -b "$1" ]; then device_users "$real"; else file_users "$real"; fi
 		awk -v d="$real" '$1 == d || $1 ~ "^" d "p?[0-9]+$" && d !~ /[0-9]$/ { print "active swap space" }' /proc/swaps
 		findmnt --fstab --evaluate -rn -o SOURCE | grep -qxF -e "$real" -e "$1" && echo "listed in /etc/fstab"
-		[ "$(blockdev --getro "$1")" = 0 ] || echo "read-only"
 		find /proc/[0-9]*/fd -maxdepth 1 -lname "$real" 2>/dev/null | cut -d/ -f3 | sort -un | sed 's/^/open in PID /'
 	} | facts disk-user
 	signatures=$(wipefs --no-act --noheadings --output TYPE "$1") || fail "$1 cannot be examined"

@@ -30,7 +30,7 @@ inspect() {
 	exec 2>/dev/null
 	state
 	echo "mounted $(first_mount TARGET "$2")"
-	echo "disk-size $(blockdev --getsize64 "$3")"
+	echo "disk-size $(disk_size "$3")"
 	why=$(read_block "$3" 0 2>&1 >/dev/null) || echo "unreadable ${why:-it does not answer}"
 	echo "uuids $(drbdsetup get-gi "$1" | only_uuids || timeout 10 drbdmeta "$1" v08 "$4" "$5" get-gi | only_uuids)"
 }

@@ -41,9 +41,10 @@ type Step struct {
 	Action Action
 	Copy   Copy
 
-	Growth  Growth // This is for Resize and GrowFileSystem.
-	File    string // Save writes this file.
-	LogSize int64  // Erase creates the activity log for a mirror of this many bytes.
+	Growth   Growth // This is for Resize and GrowFileSystem.
+	File     string // Save writes this file.
+	FileSize int64  // This is for Allocate.
+	LogSize  int64  // Erase creates the activity log for a mirror of this many bytes.
 }
 
 // Action is a kind of Step.
@@ -51,6 +52,7 @@ type Action string
 
 // These are the actions.
 const (
+	Allocate       Action = "allocate"
 	Erase          Action = "erase" // The disk loses its contents, and gets new metadata.
 	Adjust         Action = "adjust"
 	Connect        Action = "connect"

@@ -45,6 +45,25 @@ func Grow(m Mirror, group string, stopped bool) (steps []Step, err error) {
 	return steps, nil
 }
 
+// Enlarge returns the steps that give the files of a mirror that size, and changes m as if they had been carried out.
+// found describes the disk of each copy.
+func Enlarge(m Mirror, found []storage.Disk, size int64) (steps []Step, _ error) {
+	for i, c := range m {
+		switch problem, remedy := found[i].File.Unfit(c.Volume.Disk, size); {
+		case found[i].File == nil && c.DiskSize < size:
+			return nil, fmt.Errorf("%s on %s is not a file; enlarge that disk yourself, and repeat the command", c.Volume.Disk, c.Node)
+		case found[i].File == nil:
+		case c.DiskSize > size:
+			return nil, fmt.Errorf("%s on %s already has %s, and a mirror cannot shrink", c.Volume.Disk, c.Node, wording.Size(c.DiskSize))
+		case problem != "":
+			return nil, fmt.Errorf("%s: %s; %s", c.Node, problem, remedy)
+		case c.DiskSize < size:
+			steps, m[i].DiskSize = append(steps, c.allocate(size)), size
+		}
+	}
+	return steps, nil
+}
+
 // room returns a size that all disks can hold, whichever activity log they have.
 func (m Mirror) room() int64 {
 	return min(m[0].capacity(storage.LargeRing), m[len(m)-1].capacity(storage.LargeRing))

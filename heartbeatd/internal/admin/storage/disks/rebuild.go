@@ -15,6 +15,10 @@ import (
 func Rebuild(target, source Copy, disk storage.Disk, overwrite []string) ([]Step, error) {
 	path, lineage := target.Volume.Disk, target.lineage(source)
 	where := path + " on " + target.Node
+	if disk.File != nil && !disk.File.Exists {
+		disk, target.DiskSize, target.ReadError = disk.Planned(source.DiskSize), source.DiskSize, ""
+	}
+	problem, remedy := disk.File.Unfit(path, disk.Size)
 	switch {
 	case !source.upToDate():
 		return nil, fmt.Errorf("%v, so %s may have the last good copy and is left alone; see hb status", source, target.Node)
@@ -28,6 +32,8 @@ func Rebuild(target, source Copy, disk storage.Disk, overwrite []string) ([]Step
 		return nil, errUnrelated(target, source)
 	case target.Attached():
 		return nil, nil
+	case problem != "":
+		return nil, fmt.Errorf("%s: %s; %s", target.Node, problem, remedy)
 	case disk.Size == 0:
 		return nil, fmt.Errorf("%s is not a block device; attach the disk, or give its name with --disk (see lsblk)", where)
 	case target.ReadError != "":
@@ -59,7 +65,16 @@ func Rebuild(target, source Copy, disk storage.Disk, overwrite []string) ([]Step
 	if target.capacity(storage.LargeRing) >= source.Size { // Otherwise the source has the small log, and no larger one fits.
 		erase.LogSize = source.DiskSize
 	}
+	if disk.File != nil {
+		return []Step{target.allocate(disk.Size), erase}, nil
+	}
 	return []Step{erase}, nil
+}
+
+func (c Copy) allocate(size int64) Step {
+	step := c.step(Allocate, "Allocate %s for %s on %s.", wording.Size(size), c.Volume.Disk, c.Node)
+	step.FileSize = size
+	return step
 }
 
 func errUnrelated(target, source Copy) error {
