@@ -72,6 +72,8 @@ var recipes = []recipe{
 	{page: "containers", parts: containerParts},
 	{page: "virtual-machines", parts: guestParts, surroundings: libvirtHosts},
 	{page: "load-balancer", parts: []string{"install#Set up ssh", "load-balancer", "test/load-balancer"}, surroundings: webServers},
+	rented("rented-servers", "witness#Use a host without root", lifeInAFile),
+	rented("container-witness", "witness#Use a container", witnessContainerReboots),
 	// These two go back from the last point and try again, which costs one outage more than the guides state.
 	longevity("upgrade-os", postgresClient, 3, recipe{image: withMirror("bookworm", "postgresql", "locales"), debian: "12",
 		parts: []string{prepared, english, postgresCluster, witnessStep,
@@ -118,7 +120,7 @@ func TestRecipes(t *testing.T) {
 			}
 			needSystemd(t)
 			blocks := readParts(t, r.parts...)
-			if r.site.Witness && !slices.Contains(r.parts, witnessStep) { // The page links to that step.
+			if r.site.Witness && !slices.ContainsFunc(r.parts, func(part string) bool { return strings.HasPrefix(part, "witness#") }) { // The page links to that step.
 				blocks = slices.Insert(blocks, slices.IndexFunc(blocks, asksForPasswords)+1, readParts(t, witnessStep)...)
 			}
 			r.run(t, blocks)
