@@ -76,7 +76,7 @@ func rented(page, witness string, afterwards func(*fresh)) recipe {
 
 func (f *fresh) bash(machine, script string) string {
 	f.t.Helper()
-	out, code := f.Run(2*blockLimit, machine, "bash", "-ec", script)
+	out, code := f.Run(blockLimit, machine, "bash", "-ec", script)
 	if code != 0 {
 		f.t.Fatalf("%s: %s\nexit code %d\n%s", machine, script, code, out)
 	}
@@ -144,7 +144,10 @@ func witnessContainerReboots(f *fresh) {
 	noError(f.t, f.Event("witness loses power"))
 	noError(f.t, f.Event("witness is powered on"))
 	f.Machine("witness").AwaitBoot(f.t)
-	f.bash("witness", "until podman logs witness 2>&1 | tail -n 2 | grep -q 'this witness can vote'; do sleep 1; done")
+	// The machines boot into multi-user.target by its name, which leaves out what default.target wants.
+	f.t.Log(f.bash("witness", `systemctl start podman-restart; podman ps -a
+		for _ in $(seq 20); do [ "$(podman logs witness 2>&1 | grep -c 'this witness can vote')" -lt 2 ] || break; sleep 1; done
+		podman logs witness 2>&1 | tail -n 3 | tee /dev/stderr | grep -q 'this witness can vote'`))
 	f.bash("serv-b", "hb status --wait")
 	f.survive("serv-b loses power", "serv-b is powered on", "serv-a")
 }
