@@ -95,11 +95,6 @@ func (c *Cluster) performOn(ctx context.Context, s *storage.State, kind storage.
 	case storage.TestConfig:
 		return c.testConfig(ctx, n)
 	case storage.TestWitness:
-		if c.StartWitness != nil {
-			if err := c.StartWitness(); err != nil {
-				return err
-			}
-		}
 		return c.Session.Here.CheckWitness(ctx)
 	case storage.AwaitOK:
 		return c.awaitOK(ctx, n)

@@ -25,8 +25,6 @@ type Cluster struct {
 	Write     func() error
 	Propagate func(node string) error
 	Check     func() error
-	// StartWitness, if it is set, precedes the test of the witness.
-	StartWitness func() error
 
 	// DRBDConf, if it is set, is used in place of the nodes' drbd.conf.
 	DRBDConf string

@@ -36,14 +36,14 @@ func (s *Session) NotedByHand(ctx context.Context, q config.QuorumLines) bool {
 	return err == nil && known == q.WitnessAddr()
 }
 
-// ReachWitnessForKeys is ReachWitness, unless the operator must carry the keys. Without a record, a port of its own shows that.
+// ReachWitnessForKeys is ReachWitness, unless the operator must carry the keys.
 func (s *Session) ReachWitnessForKeys(ctx context.Context, q config.QuorumLines) (byHand bool, _ error) {
 	if s.NotedByHand(ctx, q) {
 		return true, nil
 	}
 	err := s.ReachWitness(ctx, q.Witness)
-	if err != nil && q.Port != config.WitnessPort && ctx.Err() == nil {
-		return true, nil
+	if err != nil && q.Port != config.WitnessPort {
+		err = fmt.Errorf("%w\nIf that host allows no login, first run: hb witness %s", err, q.WitnessAddr())
 	}
 	return false, err
 }

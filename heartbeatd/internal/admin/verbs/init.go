@@ -48,7 +48,7 @@ var answerOptions = []struct {
 	{getopt.Row{Name: "encrypt", Value: "yes|no", Help: "encrypt heartbeats and replication (default: yes)"}, (*setup.Answers).SetEncrypt},
 	{getopt.Row{Name: "gateway", Value: "ADDRESS", Help: "the router that the active node must reach, or none"}, (*setup.Answers).SetGateway},
 	{getopt.Row{Name: "fence", Value: "DEVICE", Help: "a fence device, as NODE=AGENT:NAME=VALUE,..."}, (*setup.Answers).AddDevice},
-	{getopt.Row{Name: "witness", Value: "HOST[:PORT]", Help: "a tie-breaker: a third host, or a bucket as in\n's3://BUCKET/PREFIX endpoint=URL secrets=FILE'"}, (*setup.Answers).SetWitness},
+	{getopt.Row{Name: "witness", Value: "HOST", Help: "a tie-breaker: a third host, or a bucket as in\n's3://BUCKET/PREFIX endpoint=URL secrets=FILE'"}, (*setup.Answers).SetWitness},
 	{timingsOption, (*setup.Answers).SetTimings},
 	{getopt.Row{Name: "alert", Value: "TARGET", Help: "a mail address or program that receives alerts"}, (*setup.Answers).AddAlert},
 	{getopt.Row{Name: "group", Value: "LINE", Help: "an additional line for haresources"}, (*setup.Answers).AddGroup},

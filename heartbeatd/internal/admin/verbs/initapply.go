@@ -91,17 +91,6 @@ func (i *initializing) cluster(ctx context.Context, r *initRecord, s *storage.St
 			_ = change.Baseline(ctx, i.Session) // Without it, the first change takes the old files from the daemons.
 			return i.Here.RemoveTree(ctx, i.repliesPath())
 		},
-		StartWitness: func() error {
-			set, err := change.Read(ctx, i.Session, i.Local)
-			if err != nil {
-				return err
-			}
-			conf, err := set.Config(i.Env())
-			if err != nil || !slices.ContainsFunc(conf.Ext.Statements, func(s config.Statement) bool { return s.Name == "witness" && hasPort(s.Args[0]) }) {
-				return err
-			}
-			return i.startByHand(ctx, conf, set[config.AuthkeysName])
-		},
 		Save: func(p storage.Progress) error {
 			r.Progress = p
 			return i.saveRecord(ctx, r)

@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -55,11 +56,17 @@ func TestAWitnessWithoutALogin(t *testing.T) {
 	})
 }
 
-func TestInitWaitsForAWitnessWithoutALogin(t *testing.T) {
-	inBubble(t, servers, func(t *testing.T, w *hosttest.World) {
-		w.AddWitnessHost("w")
-		if copies := carry(t, w, initA+initB+initDB+" --witness=w:6940") + carry(t, w, "rekey -y"); copies != 3 {
-			t.Errorf("there were %d copies", copies)
+// A port alone does not mean that the operator carries the keys, because haext.cf could have one before hb witness took it.
+func TestAWitnessThatWasWrittenByHandKeepsItsLogin(t *testing.T) {
+	inBubble(t, pairAndWitnessHost, func(t *testing.T, w *hosttest.World) {
+		carry(t, w, "witness w:6940 -y")
+		for _, n := range w.Nodes {
+			maps.DeleteFunc(n.Files, func(_, text string) bool { return strings.Contains(text, `"w:6940"`) })
 		}
+		w.Nodes["w"].Off = true
+		refused(t, w, "a", "rekey -y", "the witness needs the new key too")
+		w.Nodes["w"].Off = false
+		carry(t, w, "witness w:6940 -y")
+		carry(t, w, "rekey -y")
 	})
 }
