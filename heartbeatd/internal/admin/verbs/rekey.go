@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -89,6 +90,9 @@ func (c *call) rekey(ctx context.Context) error {
 			return fmt.Errorf("nothing was changed, because the witness needs the new key too: %w", err)
 		}
 		if byHand {
+			if answers, err := c.Here.WitnessAnswers(ctx, conf); err != nil || !answers {
+				return cmp.Or(err, fmt.Errorf(`nothing was changed, because the witness %s does not answer; start it, or give it the present key with "hb witness %[1]s"`, conf.Ext.Quorum.WitnessAddr()))
+			}
 			c.Printf("hb has no login on the witness %s, so it will twice ask you to copy a file there.", host)
 		} else {
 			hosts = append(hosts, host)

@@ -53,6 +53,9 @@ func TestAWitnessWithoutALogin(t *testing.T) {
 		}
 		hb(t, w, "a", "status") // The witness still answers.
 		carry(t, w, "rekey -y")
+
+		w.Nodes["w"].Off = true
+		refused(t, w, "a", "rekey -y", "the witness w:6940 does not answer; start it")
 	})
 }
 
