@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/mediaspec"
 	"example.org/classicha.git/heartbeatd/media"
 )
 
@@ -68,7 +69,7 @@ func Run(ctx context.Context, p Plan) Result {
 	}
 	var open []media.Medium
 	for _, spec := range p.Media {
-		if m, err := media.New(specOf(spec)); err == nil && m.Open(receive) == nil {
+		if m, err := media.New(mediaspec.Of(spec, nil)); err == nil && m.Open(receive) == nil {
 			open = append(open, m)
 		}
 	}
@@ -82,14 +83,6 @@ func Run(ctx context.Context, p Plan) Result {
 		_ = m.Close() // It waits for the last call of receive.
 	}
 	return Result{Arrivals: arrivals}
-}
-
-func specOf(m config.MediaSpec) media.Spec {
-	s := media.Spec{Kind: m.Kind, Interface: m.Link, Address: m.Host, Port: m.Port, TTL: m.TTL, Loop: m.Loop}
-	if m.Addr.IsValid() {
-		s.Address = m.Addr.String()
-	}
-	return s
 }
 
 // portIsInUse binds without SO_REUSEADDR, with which a medium would share the port of a running daemon.

@@ -7,10 +7,8 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
-	"os"
 	"reflect"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +18,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/internal/tickle"
+	"example.org/classicha.git/heartbeatd/internal/mediaspec"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/hlog"
@@ -57,47 +56,11 @@ func New(deps Deps) *Set {
 // Media returns all media, including those that are not open yet.
 func (s *Set) Media() []media.Medium { return s.media }
 
-// MediumSpec translates a medium of ha.cf.
-func MediumSpec(m config.MediaSpec, log func(hlog.Level, string)) media.Spec {
-	host := func(name string, a netip.Addr) string {
-		if a.IsValid() && !isHostName(name) {
-			return a.String()
-		}
-		return name
-	}
-	s := media.Spec{Kind: m.Kind, Port: m.Port, TTL: m.TTL, Loop: m.Loop, Baud: m.Baud, PID: os.Getpid(), Log: log}
-	switch m.Kind {
-	case media.KindSerial:
-		s.TTY = m.Link
-	case media.KindPing, media.KindPing6:
-		s.Hosts = []string{m.Link} // the name of the node, looked up again when the medium is opened
-	case media.KindPingGroup:
-		s.Name = m.Link
-		for _, h := range m.Members {
-			s.Hosts = append(s.Hosts, host(h.Host, h.Addr))
-		}
-	default:
-		s.Interface, s.Address = m.Link, m.Host
-		if m.Addr.IsValid() {
-			s.Address = m.Addr.String()
-		}
-		if isHostName(m.Host) {
-			s.HostName = m.Host
-		}
-	}
-	return s
-}
-
-// isHostName is false for addresses, including short forms such as 10.1 that only the parser reads.
-func isHostName(host string) bool {
-	return strings.Trim(host, "0123456789.") != "" && !strings.Contains(host, ":")
-}
-
 // Open opens the media, and logs them as Heartbeat does. It stops at the first error. A medium that only lacks its
 // network is retried instead. After a restart in place no error is fatal, because groups may be running.
 func (s *Set) Open() error {
 	for _, spec := range s.Conf.HA.Media {
-		m, err := s.NewMedium(MediumSpec(spec, s.Log.Log))
+		m, err := s.NewMedium(mediaspec.Of(spec, s.Log.Log))
 		if err == nil {
 			err = m.Persist(s.receive)
 		}
@@ -135,7 +98,7 @@ func (s *Set) Try(next []config.MediaSpec) error {
 		if slices.ContainsFunc(s.Conf.HA.Media, is) {
 			continue
 		}
-		m, err := s.NewMedium(MediumSpec(spec, func(hlog.Level, string) {}))
+		m, err := s.NewMedium(mediaspec.Of(spec, func(hlog.Level, string) {}))
 		if err == nil {
 			err = m.Open(func(media.Packet) {})
 			_ = m.Close()
