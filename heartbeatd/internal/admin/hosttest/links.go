@@ -40,10 +40,15 @@ func (h *twin) PortIsClosed(ctx context.Context, target netip.AddrPort) (bool, e
 	})
 }
 
+// firstDynamicPort is above the heartbeat port of every simulated daemon.
+const firstDynamicPort = 49152
+
 func (h *twin) TryLinks(ctx context.Context, trials []host.LinkTrial) ([]linktrial.Result, error) {
 	return get(ctx, h, "TryLinks", func() (results []linktrial.Result, _ error) {
 		for _, to := range trials {
-			result := linktrial.Result{InUse: h.Nodes[to.Plan.Node].Daemon != nil}
+			result := linktrial.Result{InUse: h.Nodes[to.Plan.Node].Daemon != nil && slices.ContainsFunc(to.Plan.Media, func(m config.MediaSpec) bool {
+				return m.Port < firstDynamicPort
+			})}
 			for _, from := range trials {
 				for _, open := range to.Plan.Media {
 					if slices.ContainsFunc(from.Plan.Media, func(m config.MediaSpec) bool {

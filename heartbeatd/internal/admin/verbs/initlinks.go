@@ -10,16 +10,20 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/linktrial"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
-// This file tries the heartbeat links of a new cluster, while its services still run.
+// This file tries the heartbeat links of a new cluster or a second node, while the services still run.
 
 // trialRelease is the first one that has package linktrial.
 const trialRelease = "0.6.0"
+
+// trialPort is for a trial beside a running daemon. Linux does not assign it to other sockets by default.
+const trialPort = 61694
 
 // silence says that the heartbeats of one node do not arrive at another.
 type silence struct {
@@ -29,39 +33,39 @@ type silence struct {
 }
 
 // tryLinks returns nothing if a node cannot take part. The start of the cluster then tests the links.
-func (i *initializing) tryLinks(ctx context.Context, ha *config.HA) (silent []silence, err error) {
+func (c *call) tryLinks(ctx context.Context, nodes []string, ha *config.HA) (silent []silence, err error) {
 	ports := map[string]int{}
 	for _, m := range ha.Media {
 		if usesInterface(m.Kind) {
 			ports[m.Link] = m.Port
 		}
 	}
-	if len(i.Nodes) < 2 || len(ports) == 0 {
+	if len(nodes) < 2 || len(ports) == 0 {
 		return nil, nil
 	}
 	var trials []host.LinkTrial
 	names, token := map[string]linkNames{}, "hb-link-trial "+rand.Text()
-	for _, node := range i.Nodes {
-		if software, err := i.On(node).Software(ctx); err != nil || !software.AtLeast(trialRelease) {
+	for _, node := range nodes {
+		if software, err := c.On(node).Software(ctx); err != nil || !software.AtLeast(trialRelease) {
 			return nil, err
 		}
-		if names[node], _, err = i.linksOn(ctx, node, ha); err != nil {
+		if names[node], _, err = c.linksOn(ctx, node, ha); err != nil {
 			return nil, err
 		}
-		plan := linktrial.Plan{Token: token, Node: node, Expected: len(ports) * (len(i.Nodes) - 1)}
+		plan := linktrial.Plan{Token: token, Node: node, Expected: len(ports) * (len(nodes) - 1)}
 		for _, m := range ha.Media {
 			if m.Link = names[node][m.Link]; m.Link != "" {
 				plan.Media = append(plan.Media, m)
 			}
 		}
-		trials = append(trials, host.LinkTrial{On: i.On(node), Plan: plan})
+		trials = append(trials, host.LinkTrial{On: c.On(node), Plan: plan})
 	}
-	results, err := i.Here.TryLinks(ctx, trials)
+	results, err := c.Here.TryLinks(ctx, trials)
 	if err != nil || slices.ContainsFunc(results, func(r linktrial.Result) bool { return r.InUse }) {
 		return nil, err
 	}
-	for n, to := range i.Nodes {
-		for _, from := range i.Nodes {
+	for n, to := range nodes {
+		for _, from := range nodes {
 			for _, link := range slices.Sorted(maps.Keys(ports)) {
 				if from != to && !slices.Contains(results[n].Arrivals, linktrial.Arrival{From: from, Link: names[to][link]}) {
 					silent = append(silent, silence{from, to, link, ports[link]})
@@ -77,7 +81,7 @@ func (i *initializing) tryLinks(ctx context.Context, ha *config.HA) (silent []si
 func (i *initializing) chooseMedia(ctx context.Context, a *setup.Answers) error {
 	failing := func() ([]string, error) {
 		ha, _ := config.ParseHA(config.HACfName, []byte(initFiles(a.Files()).set()[config.HACfName]), config.Env{})
-		silent, err := i.tryLinks(ctx, ha)
+		silent, err := i.tryLinks(ctx, i.Nodes, ha)
 		return slices.DeleteFunc(slices.Clone(a.Links), func(link string) bool {
 			return !slices.ContainsFunc(silent, func(s silence) bool { return s.link == link })
 		}), err
@@ -86,13 +90,9 @@ func (i *initializing) chooseMedia(ctx context.Context, a *setup.Answers) error 
 	if err != nil || len(changed) == 0 {
 		return err
 	}
-	var addresses []map[string][]netip.Prefix
-	for _, node := range i.Nodes {
-		own, err := i.On(node).Addresses(ctx)
-		if err != nil {
-			return err
-		}
-		addresses = append(addresses, own)
+	addresses, err := i.addressesOf(ctx, i.Nodes)
+	if err != nil {
+		return err
 	}
 	for _, link := range changed {
 		list := namedAddresses(a.Nodes, addresses[0][link])
@@ -115,6 +115,56 @@ func (i *initializing) chooseMedia(ctx context.Context, a *setup.Answers) error 
 		}
 	}
 	return nil
+}
+
+// chooseMedia gives a cluster that gets its second node unicast wherever broadcasts are not seen to arrive. The running
+// daemon has the heartbeat port, so the trial uses another one. A firewall may block only that, but unicast then works too.
+func (n *newcomer) chooseMedia(ctx context.Context, ha *config.HA) error {
+	if len(ha.Nodes) > 1 {
+		return nil
+	}
+	nodes, trial := []string{n.peer, n.name}, config.HA{}
+	for _, m := range ha.Media {
+		if m.Kind == "bcast" || m.Kind == "mcast6" {
+			m.Port = trialPort
+			trial.Media = append(trial.Media, m)
+		}
+	}
+	silent, err := n.tryLinks(ctx, nodes, &trial)
+	if err != nil || len(silent) == 0 {
+		return err
+	}
+	addresses, err := n.addressesOf(ctx, nodes)
+	if err != nil {
+		return err
+	}
+	e := n.joined.Edit(n.Env())
+	for _, m := range trial.Media {
+		line, list := strings.Fields(design.LinkLine(m.Link, m.Kind == "mcast6", ha.UDPPort)), neighbours(addresses, m.Link)
+		isLine := func(words []string) bool { return slices.Equal(words, line) } // Any other line is the operator's choice.
+		if list == nil || !slices.ContainsFunc(silent, func(s silence) bool { return s.link == m.Link }) || !slices.ContainsFunc(e.Find(config.HACfName), isLine) {
+			continue
+		}
+		n.Printf("Note: a test broadcast has not arrived on %s, so the heartbeats use ucast there.", m.Link)
+		for _, address := range list {
+			e.Add(config.HACfName, design.UnicastLine(m.Link, address))
+		}
+		e.Remove(config.HACfName, line...)
+	}
+	n.joined, err = e.Done()
+	return err
+}
+
+// addressesOf returns the addresses of each node by interface.
+func (c *call) addressesOf(ctx context.Context, nodes []string) (addresses []map[string][]netip.Prefix, _ error) {
+	for _, node := range nodes {
+		own, err := c.On(node).Addresses(ctx)
+		if err != nil {
+			return nil, err
+		}
+		addresses = append(addresses, own)
+	}
+	return addresses, nil
 }
 
 // namedAddresses returns the addresses of --node, or else those of --replication, if one of them is among own.
@@ -160,7 +210,7 @@ func routed(addresses []netip.Addr, own []netip.Prefix) bool {
 
 // linkRefusals leaves out a port that the facts have already shown to be blocked.
 func (i *initializing) linkRefusals(ctx context.Context, s *storage.State, ha *config.HA) (list []storage.Refusal, _ error) {
-	silent, err := i.tryLinks(ctx, ha)
+	silent, err := i.tryLinks(ctx, i.Nodes, ha)
 	for _, lost := range silent {
 		port, firewall := storage.Port{Number: lost.port, Protocol: "udp"}, s.Facts[slices.Index(i.Nodes, lost.to)].Firewall
 		if problem, _ := firewall.Obstacle(port); problem != "" {

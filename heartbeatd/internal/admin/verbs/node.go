@@ -33,6 +33,7 @@ var nodeAddVerb = verb{
 its addresses, and an empty disk for each mirror. A replacement must have the host name of the dead node.
 
 If HOST has other names for its interfaces, it gets heartbeat links with the names of those that are on the same networks.
+With the second server, a link on which broadcasts do not arrive changes to unicast.
 
 The verb checks that HOST has what the units need, and that its programs accept the files. It then stops and guards its services, copies the configuration, starts heartbeat there, and waits until the mirrors are synchronized.
 The groups keep running. Afterwards the nodes can log in to each other. Any data that the services had on HOST stays there, marked as stale.
@@ -174,6 +175,9 @@ func (n *newcomer) editFiles(ctx context.Context) (err error) {
 		return err
 	}
 	if n.joined, err = withNode(n.current, n.Env(), peer, own, replication); err != nil {
+		return err
+	}
+	if err := n.chooseMedia(ctx, conf.HA); err != nil {
 		return err
 	}
 	if err := n.addGateway(conf.HA, own); err != nil {

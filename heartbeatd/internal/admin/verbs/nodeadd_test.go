@@ -22,6 +22,24 @@ func TestNodeAdd(t *testing.T) {
 	scenario{world: after(servers, initA+initDB), node: "a", line: "node add b -y" + initFences, state: withoutRandom, check: paired}.explore(t)
 }
 
+func TestTheSecondServerGetsUnicastWhereBroadcastsDoNotArrive(t *testing.T) {
+	for dropped, want := range map[bool]string{
+		false: "bcast eth0 bcast eth1",
+		true:  "ucast eth0 192.0.2.11 ucast eth0 192.0.2.12 ucast eth1 198.51.100.11 ucast eth1 198.51.100.12",
+	} {
+		inBubble(t, after(servers, initA+initDB), func(t *testing.T, w *hosttest.World) {
+			w.NoBroadcasts = dropped
+			hb(t, w, "a", "node add b -y"+initFences)
+			for _, node := range []string{"a", "b"} {
+				lines := mediumLine.FindAllString(w.Nodes[node].Files[hosttest.Dir+"/ha.cf"], -1)
+				if got := strings.Join(strings.Fields(strings.Join(lines, " ")), " "); got != want {
+					t.Errorf("%s has %q, want %q", node, got, want)
+				}
+			}
+		})
+	}
+}
+
 func TestNodeAddAsksForThePasswordOfABMC(t *testing.T) {
 	inBubble(t, replacedStandby, func(t *testing.T, w *hosttest.World) {
 		var out strings.Builder
