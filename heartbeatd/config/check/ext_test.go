@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -132,5 +133,17 @@ func TestPerGroupFindings(t *testing.T) {
 				t.Errorf("got  %q\nwant %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestOneLinkIsNoWarningWithAWitness(t *testing.T) {
+	for ext, want := range map[string]config.Level{"no_quorum stop\nwitness gw\n": config.Info, "witness gw\n": config.Warn, "": config.Warn} {
+		files := configtest.Files("bcast eth0\nnode serv-a serv-b\n", configtest.Auth, "serv-a x\n")
+		files.Ext = configtest.Present("haext.cf", ext, 0o644)
+		found := check.Files(files, check.Env{Env: config.Env{Hostname: "serv-a"}})
+		i := slices.IndexFunc(found, func(f config.Finding) bool { return strings.Contains(f.Text, "only one heartbeat link") })
+		if i < 0 || found[i].Level != want {
+			t.Errorf("with %q, want the level %v in %v", ext, want, found)
+		}
 	}
 }
