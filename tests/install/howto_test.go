@@ -75,10 +75,10 @@ var recipes = []recipe{
 	rented("rented-servers", "witness#Use a host without root", lifeInAFile),
 	rented("container-witness", "witness#Use a container", witnessContainerReboots),
 	// These two go back from the last point and try again, which costs one outage more than the guides state.
-	longevity("upgrade-os", postgresClient, 3, recipe{image: withMirror("bookworm", "postgresql", "locales"), debian: "12",
+	longevity("upgrade-os", postgresClient, 2, recipe{image: withMirror("bookworm", "postgresql", "locales"), debian: "12",
 		parts: []string{prepared, english, postgresCluster, witnessStep,
 			"upgrade-os#Prepare#Upgrade the standby#Rehearse#Upgrade the data#Go back#Upgrade the data#Admit the clients#Upgrade the other node"}}),
-	longevity("upgrade-postgresql", postgresClient, 2, recipe{image: withMirror("trixie bookworm", "postgresql-client", "locales"), debian: "13",
+	longevity("upgrade-postgresql", postgresClient, 1, recipe{image: withMirror("trixie bookworm", "postgresql-client", "locales"), debian: "13",
 		parts: []string{prepared, "test/upgrades#PostgreSQL 15", english, postgresCluster, witnessStep,
 			"upgrade-database#Install the new PostgreSQL#Upgrade the data of PostgreSQL#Go back to the old PostgreSQL#Upgrade the data of PostgreSQL#Admit the clients"}}),
 	longevity("upgrade-mariadb", mariadbClient, 1, recipe{image: withMirror("trixie bookworm"), debian: "13",

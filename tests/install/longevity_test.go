@@ -21,8 +21,10 @@ const (
 )
 
 // longevity returns a recipe whose last part may interrupt the client that often. The other parts create the cluster.
+// An attempt that ends with the way back is counted by itself, and is one outage.
 func longevity(page, client string, outages int, r recipe) recipe {
 	var l *life
+	var attempts []int // The number of outages before each upgrade of the data.
 	r.page, r.site.Witness = page, true
 	r.surroundings = func(f *fresh) {
 		f.AddMirror()
@@ -37,8 +39,11 @@ func longevity(page, client string, outages int, r recipe) recipe {
 			l.startClient(page, client)
 			l.awaitCommit(page)
 		}
-		if strings.Contains(b.Text(), "CONNECTION LIMIT 0") { // The way back has ended the last outage.
-			l.awaitCommit(page)
+		if strings.Contains(b.Text(), "CONNECTION LIMIT 0") {
+			attempts = append(attempts, len(outagesIn(l.awaitCommit(page))))
+		}
+		if strings.HasPrefix(b.Text(), "pg_dropcluster --stop") {
+			f.powerCutInMaintenance(b.Nodes[0])
 		}
 		if strings.HasPrefix(b.Text(), "hb disk grow") && !growsOnline() {
 			b.Lines = slices.Concat([]string{"hb stop postgresql -y"}, b.Lines, []string{"hb start postgresql -y"})
@@ -49,6 +54,11 @@ func longevity(page, client string, outages int, r recipe) recipe {
 		log := l.awaitCommit(page)
 		gaps := outagesIn(log)
 		f.t.Logf("the client has all %d rows, and has seen the outages %v; its longest wait was %v", l.checkRows(page, log), gaps, longestGap(log))
+		if len(attempts) > 1 {
+			if gaps = slices.Delete(gaps, attempts[0], attempts[1]); attempts[1]-attempts[0] != 1 {
+				f.t.Errorf("the attempt with the way back has had %d outages", attempts[1]-attempts[0])
+			}
+		}
 		if len(gaps) > outages {
 			f.t.Errorf("the guide may interrupt the service only %d times", outages)
 		}
@@ -59,6 +69,16 @@ func longevity(page, client string, outages int, r recipe) recipe {
 		}
 	}
 	return r
+}
+
+// powerCutInMaintenance follows the guides' advice for a failure of the node that upgrades the data.
+func (f *fresh) powerCutInMaintenance(node string) {
+	f.t.Helper()
+	noError(f.t, f.Event(node+" loses power"))
+	time.Sleep(15 * time.Second) // The peer would have taken over by now.
+	noError(f.t, f.Event(node+" is powered on"))
+	f.Machine(node).AwaitBoot(f.t)
+	f.t.Log(f.bash(node, "set -x; hb maint off -y; hb maint on -y upgrade; findmnt /var/lib/postgresql"))
 }
 
 // outagesIn returns the time between the commits around each loss of the connection.
