@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -36,6 +37,7 @@ type subject struct {
 	name     string
 	raw      bool
 	alone    bool   // the Primary is disconnected
+	file     string // the backing file, on an ext4 that fills the disk; empty for the disk itself
 	program  string // empty for the drbdd of this tree
 	protocol string
 	net      string // further options in the net section
@@ -49,10 +51,13 @@ var namedSubjects = map[string]subject{
 	"A":            {protocol: "A"},
 	"B":            {protocol: "B"},
 	"C":            {protocol: "C"},
+	"C-file":       {protocol: "C", file: "/run/system/r0.img"},
 	"C-no-flushes": {protocol: "C", disk: "disk-flushes no;"},
 }
 
 func (s subject) mirrored() bool { return !s.raw && !s.alone }
+
+func (s subject) backing() string { return cmp.Or(s.file, "/dev/sda1") }
 
 func (s subject) description() string {
 	switch {
@@ -61,7 +66,7 @@ func (s subject) description() string {
 	case s.alone:
 		return "drbdd without a peer"
 	}
-	return strings.Join(strings.Fields(fmt.Sprintf("protocol %s %s %s %s %s", s.protocol, s.program, s.net, s.disk, s.setting)), " ")
+	return strings.Join(strings.Fields(fmt.Sprintf("protocol %s %s %s %s %s %s", s.protocol, s.file, s.program, s.net, s.disk, s.setting)), " ")
 }
 
 // options holds the command line's lists before they are checked.

@@ -20,7 +20,7 @@ const (
   net { protocol %s; %s }
   disk { %s %s }
   device /dev/drbd0;
-  disk /dev/sda1;
+  disk %s;
   meta-disk internal;
   on serv-a { address 192.0.2.1:7788; }
   on serv-b { address 192.0.2.2:7788; }
@@ -54,13 +54,17 @@ func newPair(ctx context.Context, script *rig.Script, p *plan, st stage, s subje
 	}
 	pr.Rig = rig.New(script, rig.Options{
 		Program:  s.program,
-		Conf:     fmt.Sprintf(conf, cmp.Or(s.protocol, "C"), s.net, st.diskOptions, s.disk),
+		Conf:     fmt.Sprintf(conf, cmp.Or(s.protocol, "C"), s.net, st.diskOptions, s.disk, s.backing()),
 		Settings: []string{s.setting},
 		Disks: func(node int, _ string) (map[string]rig.Disk, error) {
 			if pr.single() && node > 0 {
 				return map[string]rig.Disk{}, nil
 			}
-			d, err := kind.create(st.size, p.dir)
+			size := st.size
+			if s.file != "" {
+				size += size/8 + 64*mib // The file system needs room too.
+			}
+			d, err := kind.create(size, p.dir)
 			if err != nil {
 				return nil, err
 			}
@@ -120,8 +124,12 @@ func (p *pair) plugCable() {
 // bringUp makes A the Primary without an initial sync.
 func (p *pair) bringUp() {
 	for _, n := range p.nodes() {
+		if p.file != "" { // As hb init does, this leaves the blocks unwritten.
+			p.do(n, "sh", "-ec", `mkfs.ext4 -q -b 4096 -E nodiscard,lazy_itable_init=0,lazy_journal_init=0 /dev/sda1
+				mount --mkdir /dev/sda1 "${0%/*}"; fallocate -l "$1" "$0"`, p.file, fmt.Sprint(p.stage.size))
+		}
 		n.Start(p.prepareStore(n)...)
-		n.Do(append([]string{"drbdmeta", "--force", "0", "v08", "/dev/sda1", "internal", "create-md"}, p.stage.createMD...)...)
+		n.Do(append([]string{"drbdmeta", "--force", "0", "v08", p.backing(), "internal", "create-md"}, p.stage.createMD...)...)
 		n.Do("drbdadm", "up", "r0")
 	}
 	for _, n := range p.nodes() {
@@ -182,7 +190,7 @@ func (p *pair) measure(j job) sample {
 		}
 	}
 	for _, n := range p.nodes() { // The next job must not pay for what this one left in a cache.
-		p.do(n, "sync", "/dev/sda1")
+		p.do(n, "sync", p.backing())
 	}
 	return s
 }
@@ -204,7 +212,11 @@ func (p *pair) finish() {
 	}
 	p.do(p.A, "drbdadm", "secondary", "r0")
 	p.expect(p.B, "Connected Secondary/Secondary UpToDate/UpToDate")
-	if err := compareDisks(p.disks[0], p.disks[1], size); err != nil {
+	if p.file != "" {
+		if digest := []string{"sh", "-c", `head -c "$1" "$0" | sha256sum`, p.file, fmt.Sprint(size)}; p.do(p.A, digest...) != p.do(p.B, digest...) {
+			p.Fatalf("%s: the two files differ", p.name)
+		}
+	} else if err := compareDisks(p.disks[0], p.disks[1], size); err != nil {
 		p.Fatalf("%s: %v", p.name, err)
 	}
 }
