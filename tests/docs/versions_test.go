@@ -30,7 +30,7 @@ func TestVersionsAreNamed(t *testing.T) {
 
 // Our version numbers belong into the upgrade notes, and the old names of the verbs into the classic part.
 func TestGuidesDescribeOneReleaseWithOneSetOfCommands(t *testing.T) {
-	isGuide := regexp.MustCompile(`^(README|SECURITY|concepts|limits|how-to/.*|recovery/.*|reference/(durability|packages|performance|states))\.md$`)
+	isGuide := regexp.MustCompile(`^(README|SECURITY|concepts|faq|limits|how-to/.*|recovery/.*|reference/(durability|packages|performance|states))\.md$`)
 	dated := regexp.MustCompile("[ (]0\\.\\d\\.0\\b|(^|[^.\\w])(ha_propagate|hb_(mon|check|init|drill|cleanup|maint|takeover|standby|link|sim|timeline))[\\s`]")
 	for name, text := range guides(t) {
 		if found := dated.FindAllString(text, -1); isGuide.MatchString(name) && len(found) > 0 {
