@@ -71,6 +71,10 @@ func TestRebuild(t *testing.T) {
 		"newer copy":            {uuids: newerData, signatures: used, overwrite: "/dev/sdb", want: "refused.*newer"},
 		"bad source":            {overwrite: "/dev/sdb", change: func(s, _ *Copy, _ *storage.Disk) { s.State = "Outdated" }, want: "refused.*last good copy"},
 		"split brain":           {uuids: divergedData, overwrite: "/dev/sdb", change: func(_, c *Copy, _ *storage.Disk) { c.State = "UpToDate" }, want: "refused.*hb disk discard"},
+		"both files deleted": {change: func(s, _ *Copy, d *storage.Disk) {
+			s.DiskSize, s.Size = 0, storage.Room(400<<20, metadata.DefaultRing)
+			*d = storage.Disk{File: &storage.File{Type: "ext4", Total: 20 << 30, Free: 20 << 30}}
+		}, want: "b> Allocate 400.0 MiB.*b> Create"},
 		"mounted":               {overwrite: "/dev/sdb", change: func(_, _ *Copy, d *storage.Disk) { d.Users = []string{"mounted"} }, want: "refused.*in use"},
 		"still broken":          {change: func(_, c *Copy, _ *storage.Disk) { c.ReadError = "I/O error" }, want: "refused.*cannot be read .I/O error"},
 		"one block too small":   {change: func(_, c *Copy, _ *storage.Disk) { c.DiskSize -= 4096 }, want: "refused.*too small"},

@@ -16,6 +16,7 @@ func Rebuild(target, source Copy, disk storage.Disk, overwrite []string) ([]Step
 	path, lineage := target.Volume.Disk, target.lineage(source)
 	where := path + " on " + target.Node
 	if disk.File != nil && !disk.File.Exists {
+		source.DiskSize = source.fileSize()
 		disk, target.DiskSize, target.ReadError = disk.Planned(source.DiskSize), source.DiskSize, ""
 	}
 	problem, remedy := disk.File.Unfit(path, disk.Size)
@@ -69,6 +70,23 @@ func Rebuild(target, source Copy, disk storage.Disk, overwrite []string) ([]Step
 		return []Step{target.allocate(disk.Size), erase}, nil
 	}
 	return []Step{erase}, nil
+}
+
+// fileSize returns the size of the copy's file. If the path no longer names that file, the mirror's size implies it.
+func (c Copy) fileSize() int64 {
+	const mib = 1 << 20
+	if c.capacity(metadata.DefaultRing) >= c.Size {
+		return c.DiskSize
+	}
+	ring := metadata.DefaultRing
+	if storage.MetadataOptions(c.Size) != nil {
+		ring = storage.LargeRing
+	}
+	c.DiskSize = c.Size / mib * mib
+	for c.capacity(ring) < c.Size && c.DiskSize < 2*c.Size {
+		c.DiskSize += mib
+	}
+	return c.DiskSize
 }
 
 func (c Copy) allocate(size int64) Step {
