@@ -129,6 +129,8 @@ type Volume struct {
 	Options map[string]string `json:"options,omitempty"` // disk options that were set
 	Split   Split             `json:"split,omitzero"`
 	Scrub   Scrub             `json:"scrub,omitzero"`
+	// Inodes has the inode that is open for each of Disk and Meta that is a regular file.
+	Inodes map[string]uint64 `json:"inodes,omitempty"`
 }
 
 // Scrub is what the daemon adds to replica.ScrubView.

@@ -14,6 +14,7 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev/fuse/keeper"
 	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/disk"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/status"
 	"example.org/classicha.git/internal/emergency"
@@ -254,8 +255,9 @@ func (r *resource) describe() control.Resource {
 	var encryption control.Encryption
 	var scrubs []control.Scrub
 	var listenProblem string
+	var inodes map[int]map[string]uint64
 	r.loop.call(func(c *replica.Resource) {
-		w, encryption = c.View(), r.encryption()
+		w, encryption, inodes = c.View(), r.encryption(), r.inodes()
 		scrubs = r.scrubStatus(w)
 		if r.conn != nil {
 			listenProblem = r.conn.ListenProblem()
@@ -284,10 +286,27 @@ func (r *resource) describe() control.Resource {
 				cv = control.Volume{Device: at.path, FrontEnd: at.kind, Disk: v.lower, Meta: v.meta, Index: v.index, Options: v.options, Split: r.s.splits.of(r.name, v.nr)}
 			}
 		}
-		cv.Scrub = scrubs[i]
+		cv.Scrub, cv.Inodes = scrubs[i], inodes[x.Vol]
 		out.Volumes = append(out.Volumes, cv)
 	}
 	return out
+}
+
+// inodes returns control.Volume.Inodes by volume number. It runs in the loop.
+func (r *resource) inodes() map[int]map[string]uint64 {
+	all := map[int]map[string]uint64{}
+	for _, v := range r.volumes() {
+		if v.disk == nil {
+			continue
+		}
+		all[v.nr] = map[string]uint64{}
+		for _, d := range []*disk.Disk{v.disk.data, v.disk.meta} {
+			if d != nil && d.Inode() != 0 {
+				all[v.nr][d.Path()] = d.Inode()
+			}
+		}
+	}
+	return all
 }
 
 func (s *Server) describeAll() (out []control.Resource) {

@@ -56,7 +56,8 @@ type Disk struct {
 	stats  Stats
 	closed atomic.Bool
 
-	allocated bool // See isAllocatedFile.
+	allocated bool   // See isAllocatedFile.
+	inode     uint64 // It is 0 for a block device.
 }
 
 // engine carries out checked requests; submit does not wait. close is called when none is
@@ -106,6 +107,9 @@ func Open(path string, opt Options) (*Disk, error) {
 		return nil, err
 	}
 	d := &Disk{path: path, file: f, fd: int(f.Fd()), block: block}
+	if opened := new(unix.Stat_t); !block && unix.Fstat(d.fd, opened) == nil {
+		d.inode = opened.Ino
+	}
 	if err := d.probe(opt); err != nil {
 		f.Close()
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -147,6 +151,9 @@ func (d *Disk) Path() string { return d.path }
 
 // IsBlockDevice tells a block device from a file.
 func (d *Disk) IsBlockDevice() bool { return d.block }
+
+// Inode identifies the open file, which its path may no longer name. It is 0 for a block device.
+func (d *Disk) Inode() uint64 { return d.inode }
 
 // Stats are live counters.
 func (d *Disk) Stats() *Stats { return &d.stats }

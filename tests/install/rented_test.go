@@ -123,8 +123,10 @@ func lifeInAFile(f *fresh) {
 		grow = "hb stop notes -y; " + grow + "; hb start notes -y"
 	}
 	f.t.Log(f.bash("serv-b", grow+"; [ $(df -m --output=size /var/lib/notes | tail -n 1) -gt 320 ]"))
-	f.bash("serv-a", "drbdadm detach r0; rm /var/lib/drbd/notes.img")
-	f.t.Log(f.bash("serv-b", "hb disk replace notes serv-a -y; hb status --wait; hb move notes serv-a -y"))
+	f.bash("serv-b", "rm /var/lib/drbd/notes.img")
+	f.t.Log(f.bash("serv-a", `rm /var/lib/drbd/notes.img; for _ in $(seq 30); do hb status >/run/status || break; sleep 1; done
+		cat /run/status; grep -q '^WARNING' /run/status; hb status -v | grep -q 'was deleted'; drbdadm detach r0`))
+	f.t.Log(f.bash("serv-b", "hb disk replace notes serv-a -y; hb move notes serv-a -y; drbdadm detach r0; hb disk replace notes serv-b -y; hb status --wait"))
 	f.bash("serv-a", allocated)
 
 	f.bash("serv-a", "for n in $(seq 0 127); do [ -e /dev/loop$n ] || mknod /dev/loop$n b 7 $n; done") // The machines have no devtmpfs.

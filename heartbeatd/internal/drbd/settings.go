@@ -40,7 +40,7 @@ func (w *Watch) watchSettings(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		list := append(keyTroubles(w.o.Node, running, time.Now()), waitTroubles(w.o.Node, running)...)
+		list := slices.Concat(keyTroubles(w.o.Node, running, time.Now()), waitTroubles(w.o.Node, running), fileTroubles(w.o.Node, running))
 		for _, d := range differences(w.o.Node, drbdenv.MainFile(), w.uses, running) {
 			list = append(list, cluster.Trouble(problem.Trouble{Kind: d.kind, Subject: d.subject, Text: d.text}.Advise(problem.InBrackets, d.remedy)))
 		}

@@ -25,8 +25,15 @@ var mirrors = []Row{
 	{
 		Kind: "disk_missing", Severity: Warning, Rank: 19, Traits: OwnWords, Runbook: "a-disk-has-failed",
 		Causes: []Effect{effect(SameSubject, "mirror_disk_failed", "mirror_no_data"), {When: GroupOfMirror, Traits: Outage}},
-		Next:   []Step{{Text: "Start or unlock the device, and drbdd attaches it. To list the devices, run on {node}", Command: "lsblk", On: "{node}"}},
+		Next: []Step{{Text: "Start, unlock or mount what is missing, and drbdd attaches it. To list the devices, run on {node}", Command: "lsblk", On: "{node}"},
+			{Text: "If it is lost, and the peer's disk is UpToDate", Command: "hb disk replace {group} {node}"}},
 		Manual: "A disk of a mirror was missing at the boot, and drbdd is waiting for it.",
+	},
+	{
+		Kind: "backing_file_gone", Severity: Warning, Rank: 19, Traits: OwnWords, Runbook: "a-disk-has-failed",
+		Next: []Step{{Text: "Do not restart {node}. If the file was renamed, rename it back. Otherwise, while the peer's disk is UpToDate, run on {node}", Command: "drbdadm detach {resource}", On: "{node}"},
+			{Text: "Then create the copy again", Command: "hb disk replace {group} {node}"}},
+		Manual: "The file of a mirror was deleted, renamed or replaced while drbdd has it open.",
 	},
 	{
 		Kind: "mirror_disk_failed", Severity: Warning, Alert: OwnEvent, Rank: 20, Traits: OwnWords | OfMirror, Runbook: "a-disk-has-failed",
