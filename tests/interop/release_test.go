@@ -67,7 +67,12 @@ func TestRelease(t *testing.T) {
 				p.Start(p.Nodes[first], p.Nodes[1-first])
 				p.Expect(pair.Home, bootLimit)
 				for _, n := range p.Nodes {
-					if out := n.Run("hb_mon", "-1").Out; !strings.Contains(out, "OK:") {
+					var out string
+					err := testkit.Wait(bootLimit, "the files are compared", func() bool { // The groups can start before that.
+						out = n.Run("hb_mon", "-1").Out
+						return !strings.HasPrefix(out, "BUSY:")
+					})
+					if err != nil || !strings.Contains(out, "OK:") {
 						t.Errorf("hb_mon of %s (%s):\n%s", n.Name(), n.Image().Name, out)
 					}
 				}
