@@ -80,7 +80,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	})
 	d.restarts = guard.NewAutoRestart(sdnotify.FromEnv(), p.restartMarker(), d.conf.HA.Deadtime, func() bool { return d.watchdog.Device().Armed() })
 	d.mirrors = mirrors.New(d.loop.Context(), drbd.Options{
-		Node: d.conf.HA.Node, Groups: d.groups, Conf: mirrorConf, Post: d.loop.Post, DisksChanged: func() { d.loop.Call(d.status.Invalidate) },
+		Node: d.conf.HA.Node, Groups: d.groups, Backups: d.conf.Backups, Conf: mirrorConf, Post: d.loop.Post, DisksChanged: func() { d.loop.Call(d.status.Invalidate) },
 	})
 	d.backups = backups.New(backups.Deps{
 		Conf: d.conf, StateDir: p.State, Loop: d.loop, Files: d.files, Log: log, Secrets: d.secrets,

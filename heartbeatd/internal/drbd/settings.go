@@ -40,7 +40,8 @@ func (w *Watch) watchSettings(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		list := slices.Concat(keyTroubles(w.o.Node, running, time.Now()), waitTroubles(w.o.Node, running), fileTroubles(w.o.Node, running))
+		list := slices.Concat(keyTroubles(w.o.Node, running, time.Now()), waitTroubles(w.o.Node, running), fileTroubles(w.o.Node, running),
+			storeTroubles(w.o.Node, w.o.Backups, running))
 		for _, d := range differences(w.o.Node, drbdenv.MainFile(), w.uses, running) {
 			list = append(list, cluster.Trouble(problem.Trouble{Kind: d.kind, Subject: d.subject, Text: d.text}.Advise(problem.InBrackets, d.remedy)))
 		}

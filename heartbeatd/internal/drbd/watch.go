@@ -27,6 +27,7 @@ const (
 type Options struct {
 	Node         string
 	Groups       []resource.Group
+	Backups      []config.Backup
 	Conf         func() config.Mirrors // It reads drbd.conf.
 	Post         func(cluster.Event)
 	DisksChanged func() // It is called when Disks has a new result.

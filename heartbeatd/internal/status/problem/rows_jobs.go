@@ -21,6 +21,11 @@ var backups = []Row{
 		Manual: "The node's last backup has failed, timed out or been canceled, and none has succeeded since.",
 	},
 	{
+		Kind: "snapshot_store_missing", Severity: Warning, Traits: OwnWords | Advisory | Foresight, Runbook: "a-backup-has-failed",
+		Next:   []Step{{Text: "Add a snapshot-store line to /etc/drbdd.cf on {node}, and restart drbdd. To see the line, run there", Command: "hb check", On: "{node}"}},
+		Manual: "A mirror has a backup, but the named node has no snapshot store for it.",
+	},
+	{
 		Kind: "backup_suspect", Severity: Warning, Traits: OwnWords | Shared, Runbook: "a-backup-has-failed",
 		Next:   []Step{{Text: "The cluster repeats the backup soon. To do that now, run", Command: "hb backup {group}"}},
 		Manual: "The last backup may have wrong data, because the disk that it read has since been corrected, or found to differ from the peer's.",

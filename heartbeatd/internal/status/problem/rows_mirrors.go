@@ -33,7 +33,7 @@ var mirrors = []Row{
 		Kind: "backing_file_gone", Severity: Warning, Rank: 19, Traits: OwnWords, Runbook: "a-disk-has-failed",
 		Next: []Step{{Text: "Do not restart {node}. If the file was renamed, rename it back. Otherwise, while the peer's disk is UpToDate, run on {node}", Command: "drbdadm detach {resource}", On: "{node}"},
 			{Text: "Then create the copy again", Command: "hb disk replace {group} {node}"}},
-		Manual: "The file of a mirror was deleted, renamed or replaced while drbdd has it open.",
+		Manual: "The file of a mirror was deleted, renamed or replaced while drbdd has it open. Behind a loop device, a rename is not noticed.",
 	},
 	{
 		Kind: "mirror_disk_failed", Severity: Warning, Alert: OwnEvent, Rank: 20, Traits: OwnWords | OfMirror, Runbook: "a-disk-has-failed",
