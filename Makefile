@@ -179,7 +179,8 @@ sim-verbs:
 
 # sim-hashes: rewrite the committed trace hashes after an intended change (docs/internals/simulations.md).
 sim-hashes:
-	$(GOTEST) -timeout 20m -run 'Test(Simulation|TwoPrimaries|Crowded|MainlinePeer|Undecided|Commits)$$' -v ./drbdd/replica/simworld -update
+	$(GOTEST) -timeout 20m -run 'Test(Simulation|TwoPrimaries|Crowded|MainlinePeer|Undecided|Commits|Media|Eviction|Reverts|LargeDisk)$$' -v ./drbdd/replica/simworld -update
+	$(GOTEST) -timeout 20m ./drbdd/replica -update
 	$(GOTEST) -timeout 20m -run 'TestSimulation' -v ./heartbeatd/cluster ./heartbeatd/daemon/internal/editsim -update
 	$(GOTEST) -timeout 20m -run 'TestCases$$|TestMatrix$$' ./heartbeatd/cluster ./tests/world -update
 

@@ -109,6 +109,7 @@ func TestBlockThatCannotBeSavedIsNotReplaced(t *testing.T) {
 
 // The source has lost its checksums in the crash, and its disk differs from the target's checksums.
 func TestResyncAfterCrashOfTheSource(t *testing.T) {
+	hashCores(t)
 	const many = chunksum.DefaultLimit + 1
 	type outcome struct {
 		onSource, onTarget       int // spoiled blocks
@@ -184,6 +185,7 @@ func TestResyncWaitsUntilTheTargetCanSaveItsCopy(t *testing.T) {
 
 // Both nodes have lost power. Only the checksums from before that show that the target's copy is not damaged.
 func TestResyncAfterCrashOfBothNodesSavesTheGoodCopy(t *testing.T) {
+	hashCores(t)
 	for _, sourceWasPrimary := range []bool{true, false} {
 		source, target := scrubbedPair(t, nil)
 		source.request(replica.Write, 5*chunksum.Blocks, 2)
@@ -229,6 +231,7 @@ func TestResyncChangesNothingBeyondItsLimit(t *testing.T) {
 
 // The operator has changed the backing disk of a, and gives up the copy of b while the nodes are not connected.
 func TestCopyThatWasGivenUpRepairsNothing(t *testing.T) {
+	hashCores(t)
 	for name, giveUp := range map[string]func(a, b *content){
 		"invalidate":        func(_, b *content) { b.command(replica.Invalidate{}) },
 		"invalidate-remote": func(a, _ *content) { a.command(replica.InvalidateRemote{}) },

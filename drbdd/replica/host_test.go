@@ -8,6 +8,7 @@ import (
 	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/replica/internal/tracetest"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -31,6 +32,8 @@ type host struct {
 	now   time.Time
 	queue []replica.Event
 	steps int
+
+	recorder tracetest.Recorder
 
 	lastBuf replica.Buf
 	lent    map[replica.Buf]bool // The core has these buffers of the shell.
@@ -69,7 +72,7 @@ const (
 
 func newHost(t *testing.T, config replica.Config) *host {
 	return &host{
-		t: t, core: replica.New(config, 1), now: time.Unix(1e9, 0),
+		t: t, core: replica.New(config, 1), now: time.Unix(1e9, 0), recorder: recorder(t, 0),
 		lent: map[replica.Buf]bool{}, names: map[uint64]string{}, results: map[uint64]string{},
 		peer: peerModel{dialect: kernelDialect},
 	}
@@ -120,7 +123,7 @@ func (h *host) settle() {
 		}
 		ev := h.queue[0]
 		h.queue = h.queue[1:]
-		for _, a := range h.core.Step(h.now, ev) {
+		for _, a := range h.recorder.Add(h.core, h.now, h.core.Step(h.now, ev)) {
 			h.perform(a)
 		}
 	}

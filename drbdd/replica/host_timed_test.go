@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/drbdd/metadata/mdio"
 	"example.org/classicha.git/drbdd/metadata/mdio/mdiotest"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/replica/internal/tracetest"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/sim"
 )
@@ -61,6 +62,7 @@ type timedNode struct {
 	pair       *timedPair
 	peer       *timedNode
 	core       *replica.Resource
+	recorder   tracetest.Recorder
 	meta       memory
 	known      *chunksum.Set
 	tick       *sim.Timer
@@ -98,7 +100,7 @@ func (p *timedPair) newNode(seed uint64) *timedNode {
 	must(err)
 	_, err = mdiotest.Create(device, layout, metaSize, metadata.CreateOptions{DeviceUUID: seed})
 	must(err)
-	n := &timedNode{pair: p, meta: device, disk: p.disk, link: p.link}
+	n := &timedNode{pair: p, meta: device, disk: p.disk, link: p.link, recorder: recorder(p.t, int(seed))}
 	n.tick = p.NewTimer(func() { n.step(replica.Tick{}) })
 	n.boot(seed, replica.NewMinor{}, &chunksum.Set{})
 	return n
@@ -198,7 +200,7 @@ func (n *timedNode) after(d time.Duration, ev replica.Event) { n.pair.After(d, f
 
 func (n *timedNode) step(ev replica.Event) {
 	now := time.Unix(1e9, 0).Add(n.pair.Now())
-	for _, a := range n.core.Step(now, ev) {
+	for _, a := range n.recorder.Add(n.core, now, n.core.Step(now, ev)) {
 		n.perform(a)
 	}
 	if next := n.core.Next(); !next.IsZero() {

@@ -90,6 +90,7 @@ func (d *internalDisk) attached(t *testing.T) (*script, metadata.UUIDs) {
 // TestResizePowerCut: the power fails after each of the writes of a resize, and the disk may grow once
 // more before the next start. Its metadata is found, and knows what is out of sync.
 func TestResizePowerCut(t *testing.T) {
+	hashCores(t)
 	for _, to := range []int{small + 4096, small + 40960, small + 65536, 2 * small, small - mib} {
 		for _, later := range []int{0, mib} {
 			ended := false
@@ -151,6 +152,7 @@ func TestResizePowerCut(t *testing.T) {
 // The peer connects while a resize moves the metadata, and both nodes agree on what their disks have now.
 // The device keeps that size when the metadata is at its new place.
 func TestPeerComesWhileTheMetadataMoves(t *testing.T) {
+	hashCores(t)
 	d := &internalDisk{memory: make(memory, small)}
 	s, _ := d.attached(t)
 	d.resize(2 * small)

@@ -20,6 +20,7 @@ import (
 
 // TestCases runs the scripted cases. testdata/README.md describes their language.
 func TestCases(t *testing.T) {
+	hashCores(t)
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no cases in testdata: %v", err)

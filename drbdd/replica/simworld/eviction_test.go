@@ -10,7 +10,7 @@ import (
 	"example.org/classicha.git/drbdd/replica/simworld"
 )
 
-// TestEviction has daemons that record disk failures and evict slow copies. It has no trace hashes.
+// TestEviction has daemons that record disk failures and evict slow copies.
 func TestEviction(t *testing.T) {
 	var runs atomic.Int64
 	lines := map[string]*atomic.Int64{"evicting the peer": {}, "evicting the disk": {}, "it failed earlier": {}}
@@ -24,7 +24,7 @@ func TestEviction(t *testing.T) {
 		}
 		return a
 	}
-	simulateUnhashed(t, func(seed uint64, f simworld.Factory, verbose io.Writer) (simworld.Stats, error) {
+	simulate(t, func(seed uint64, f simworld.Factory, verbose io.Writer) (simworld.Stats, error) {
 		runs.Add(1)
 		return simworld.RunEviction(seed, func(cfg replica.Config, dice uint64) simworld.Core { return editedCore{f(cfg, dice), count} }, verbose)
 	})

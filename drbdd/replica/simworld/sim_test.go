@@ -31,23 +31,8 @@ func TestCrowded(t *testing.T) { simulate(t, simworld.RunCrowded) }
 // TestMainlinePeer has Secondaries that acknowledge a barrier before they flush.
 func TestMainlinePeer(t *testing.T) { simulate(t, simworld.RunMainline) }
 
-// TestLargeDisk has disks that are much larger than their activity logs. It has no trace hashes.
-func TestLargeDisk(t *testing.T) { simulateUnhashed(t, simworld.RunLargeDisk) }
-
-func simulateUnhashed(t *testing.T, one kind) {
-	t.Helper()
-	first, count, show := seeds.Chosen("RP", sampleSeeds)
-	if show {
-		showSeed(t, one, first)
-		return
-	}
-	bad, total := run(one, first, count, core, 25)
-	for _, f := range bad {
-		t.Errorf("%v\nrepeat: RP_SEED=%d go test -run '%s$' ./drbdd/replica/simworld", f.Err, f.Seed, t.Name())
-	}
-	t.Logf("%d seeds, %d failed; %+v", count, len(bad), total)
-	reportExceptions(t, total)
-}
+// TestLargeDisk has disks that are much larger than their activity logs.
+func TestLargeDisk(t *testing.T) { simulate(t, simworld.RunLargeDisk) }
 
 // TestCommits has an application that flushes after single writes, so that the core adds FUA to them.
 func TestCommits(t *testing.T) { simulate(t, simworld.RunCommits) }

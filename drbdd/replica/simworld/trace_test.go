@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/replica/internal/tracetest"
 	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/internal/sim/tracehash"
 )
@@ -32,39 +33,17 @@ type trace struct {
 func (tr *trace) wrap(f simworld.Factory) simworld.Factory {
 	return func(cfg replica.Config, seed uint64) simworld.Core {
 		tr.daemons++
-		return &tracedCore{Core: f(cfg, seed), trace: tr, daemon: tr.daemons}
+		return &tracedCore{Core: f(cfg, seed), recorder: tracetest.Recorder{Trace: &tr.Trace, Daemon: tr.daemons}}
 	}
 }
 
 type tracedCore struct {
 	simworld.Core
-	trace  *trace
-	daemon int
+	recorder tracetest.Recorder
 }
 
 func (c *tracedCore) Step(now time.Time, ev replica.Event) []replica.Action {
-	actions := c.Core.Step(now, ev)
-	for _, a := range actions {
-		effect, text := splitText(a)
-		c.trace.Add(c.daemon, now, effect, text)
-	}
-	return actions
-}
-
-// splitText separates the effect of an action from its text for people. Either one can be nil.
-func splitText(a replica.Action) (effect, text any) {
-	switch a := a.(type) {
-	case replica.Log:
-		return nil, a
-	case replica.Emergency:
-		return replica.Emergency{}, a.Reason
-	case replica.Reply:
-		if info := a.Info; len(info) > 0 {
-			a.Info = nil
-			return a, info
-		}
-	}
-	return a, nil
+	return c.recorder.Add(c.Core.(tracetest.Core), now, c.Core.Step(now, ev))
 }
 
 // hashing returns a simulation that also puts the hashes of the first seeds into table.
@@ -149,3 +128,5 @@ func (c editedCore) Step(now time.Time, ev replica.Event) []replica.Action {
 	}
 	return actions
 }
+
+func (c editedCore) Changes() uint64 { return c.Core.(tracetest.Core).Changes() }
