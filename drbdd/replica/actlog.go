@@ -3,14 +3,15 @@ package replica
 import (
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/internal/actlog"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 )
 
 // activityLog connects package actlog, which decides which extents are hot, to the disk and its metadata queue.
 type activityLog struct {
 	actlog.Log
 	b     *backing
-	off   bool   // al-updates no: nothing is logged
-	aging *timer // It is nil while the log is empty.
+	off   bool         // al-updates no: nothing is logged
+	aging *sched.Timer // It is nil while the log is empty.
 }
 
 // openActivityLog starts with an empty log. The room in the metadata limits al-extents, as it does in the kernel.
@@ -119,7 +120,7 @@ func (al *activityLog) keepAging() {
 	if al.aging != nil || r.retireAfter == 0 || al.Empty() {
 		return
 	}
-	al.aging = r.after(r.retireAfter/actlog.RetireRounds, al.b.scope().do(func() {
+	al.aging = r.sched.After(r.retireAfter/actlog.RetireRounds, al.b.scope().do(func() {
 		al.aging = nil
 		al.Age()
 		al.keepAging()

@@ -30,7 +30,7 @@ func (c *logCounter) write(t *testing.T, sector uint64, size uint32) {
 	t.Helper()
 	want := c.completed + 1
 	for events := []Event{Request{ID: 1, Op: Write, Sector: sector, Size: size, Buf: 1}}; len(events) > 0; events = events[1:] {
-		for _, a := range c.r.Step(c.r.now, events[0]) {
+		for _, a := range c.r.Step(c.r.sched.Now(), events[0]) {
 			if answer := c.answer(a); answer != nil {
 				events = append(events, answer)
 			}

@@ -51,7 +51,7 @@ func (r *Resource) acked(v *volume, cmd wire.Command, a wire.BlockAck) {
 		default:
 			q.net = currency.Written
 			q.inSync = cmd == wire.CmdRSWriteAck
-			if t.patience > 0 && int32(q.epoch-t.promised) > 0 && r.now.Equal(t.promisedAt) {
+			if t.patience > 0 && int32(q.epoch-t.promised) > 0 && r.sched.Now().Equal(t.promisedAt) {
 				t.patience = lazyTries // the peer answers both together
 			}
 		}
@@ -104,7 +104,7 @@ func (r *Resource) barrierAck(a wire.BarrierAck) {
 	if want.company && t.patience > 0 {
 		t.patience--
 	}
-	t.promised, t.promisedAt = want.epoch, r.now
+	t.promised, t.promisedAt = want.epoch, r.sched.Now()
 	for _, q := range t.reqs {
 		if q.epoch == want.epoch && q.net == currency.Pending && q.acknowledged() {
 			r.protocolError("BAD! BarrierAck #%d received before the acknowledgement of sector %ds", a.Number, q.Sector)
@@ -192,7 +192,7 @@ func (t *transferLog) whenPromised(f func(ok bool)) {
 
 // peerDiskLost marks what the peer has not promised for good: its disk is gone.
 func (v *volume) peerDiskLost() {
-	v.r.soon(v.held.peerHasNewUUID)
+	v.r.sched.Soon(v.held.peerHasNewUUID)
 	var open []*appReq
 	for _, q := range v.r.tl.reqs {
 		if q.v != v {

@@ -47,7 +47,7 @@ func metaOrder(r *Resource) (areas []string) {
 				areas = append(areas, "super")
 			}
 		}
-		actions = append(actions, r.Step(r.now, MetaDone{ID: m.ID, OK: true})...)
+		actions = append(actions, r.Step(r.sched.Now(), MetaDone{ID: m.ID, OK: true})...)
 	}
 	return areas
 }

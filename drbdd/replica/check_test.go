@@ -64,7 +64,7 @@ func TestBrokenInvariantsPanic(t *testing.T) {
 				}
 			}()
 			c.damage(v)
-			v.r.Step(v.r.now, Tick{})
+			v.r.Step(v.r.sched.Now(), Tick{})
 		})
 	}
 }

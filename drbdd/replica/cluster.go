@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -10,7 +11,7 @@ import (
 type clusterChange struct {
 	v      *volume // nil: of the whole connection
 	done   func(wire.Result)
-	over   *timer
+	over   *sched.Timer
 	behind int // replies to whenPeerHasRead that will arrive before the reply to this request
 }
 
@@ -103,7 +104,7 @@ func (r *Resource) cluster(v *volume, c state.Change, done func(wire.Result)) {
 		return
 	}
 	r.cw = &clusterChange{v: v, done: done, behind: len(r.peer.roundTrips)}
-	r.cw.over = r.after(r.net.Timeout+r.net.PingTimeout, func() {
+	r.cw.over = r.sched.After(r.net.Timeout+r.net.PingTimeout, func() {
 		r.lose(wire.NetworkFailure, "the peer did not answer a state change request")
 	})
 	req := wire.StateReq{Mask: c.Mask, Val: c.Val}
@@ -125,7 +126,7 @@ func (r *Resource) nextClusterChange() {
 	if r.cw == nil && len(r.cwQueue) > 0 {
 		f := r.cwQueue[0]
 		r.cwQueue = r.cwQueue[1:]
-		r.soon(func() {
+		r.sched.Soon(func() {
 			f()
 			r.nextClusterChange() // it may be over without a word to the peer
 		})
@@ -139,7 +140,7 @@ func (r *Resource) gotStateReply(v *volume, rc wire.Result) {
 		return
 	}
 	r.cw = nil
-	c.over.stop()
+	c.over.Stop()
 	if !rc.Ok() {
 		r.logf(Error, "Requested state change failed by peer: %s (%d)", rc.Text(), rc)
 		rc = wire.CWFailedByPeer
@@ -198,7 +199,7 @@ func (r *Resource) gotStateReq(v *volume, q wire.StateReq) {
 	reply(wire.Success)
 	r.wideChange(c, true)
 	// The peer closes the connection; it has some time for that.
-	r.peer.leaving = r.after(2*r.net.PingTimeout, r.connectionScope().do(func() { r.lose(wire.NetworkFailure, "") }))
+	r.peer.leaving = r.sched.After(2*r.net.PingTimeout, r.connectionScope().do(func() { r.lose(wire.NetworkFailure, "") }))
 }
 
 // applyForPeer changes volumes as the peer wants, all or none. A DRBD 9 asks for its promotion and

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -24,10 +25,10 @@ const (
 // confirmer runs the rounds for a disk.
 type confirmer struct {
 	b        *backing
-	advanced bool   // a round has begun since the attach
-	heardAt  uint64 // when the peer's last P_CONFIRM arrived, in nanoseconds since 1970
-	next     *timer // begins the next round; nil while the applications are idle
-	waiting  func() // for the reply to the last round
+	advanced bool         // a round has begun since the attach
+	heardAt  uint64       // when the peer's last P_CONFIRM arrived, in nanoseconds since 1970
+	next     *sched.Timer // begins the next round; nil while the applications are idle
+	waiting  func()       // for the reply to the last round
 
 	splitBy     string // see VolumeView.Reverted
 	behindShell bool   // the shell has stored a later counter than the disk has
@@ -51,7 +52,7 @@ func (c *confirmer) follow() {
 	if v.st.SyncTarget() {
 		v.peer.disputed = false
 	}
-	v.r.soon(func() { c.advance(wire.ConfirmRequest) })
+	v.r.sched.Soon(func() { c.advance(wire.ConfirmRequest) })
 }
 
 // wrote notes a write that goes to both disks.
@@ -74,7 +75,7 @@ func (v *volume) mirroring(sector uint64, size uint32) {
 	c := &v.dsk.confirmer
 	c.wrote(sector, size)
 	if c.next == nil {
-		c.next = v.r.after(0, c.repeat)
+		c.next = v.r.sched.After(0, c.repeat)
 	}
 }
 
@@ -84,7 +85,7 @@ func (c *confirmer) unconfirmed() bool { return len(c.recent)+len(c.earlier) > 0
 func (c *confirmer) repeat() {
 	c.next = nil
 	if c.unconfirmed() && c.possible() {
-		c.next = c.b.v.r.after(confirmInterval, c.repeat)
+		c.next = c.b.v.r.sched.After(confirmInterval, c.repeat)
 		c.advance(wire.ConfirmRequest)
 	}
 }
@@ -143,7 +144,7 @@ func (v *volume) gotConfirm(payload []byte) {
 		return
 	}
 	if v.dsk != nil {
-		v.dsk.confirmer.heardAt = uint64(v.r.now.UnixNano())
+		v.dsk.confirmer.heardAt = uint64(v.r.sched.Now().UnixNano())
 	}
 	switch kind := wire.ConfirmKind(payload[0]); kind {
 	case wire.ConfirmAttached, wire.ConfirmContinued:
@@ -187,13 +188,13 @@ func (r *Resource) afterLastRound(vols []*volume, f func()) {
 		return
 	}
 	c, rest := &vols[i].dsk.confirmer, slices.Clone(vols[i+1:])
-	limit := r.after(lastRoundLimit, func() {
+	limit := r.sched.After(lastRoundLimit, func() {
 		c.waiting = nil
 		f()
 	})
 	c.waiting = func() {
-		if !limit.stopped {
-			limit.stop()
+		if limit.Pending() {
+			limit.Stop()
 			c.waiting = nil
 			r.afterLastRound(rest, f)
 		}

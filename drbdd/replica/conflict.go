@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/drbdd/replica/internal/currency"
+	"example.org/classicha.git/drbdd/replica/internal/rangelock"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -58,16 +59,16 @@ func (q *appReq) leaveDisk() {
 	v := q.v
 	if s := q.diskSpan; s != nil && v.r.twoPrimaries() {
 		q.diskSpan = nil
-		v.r.soon(func() { v.diskOrder.leave(s) })
+		v.r.sched.Soon(func() { v.diskOrder.Leave(s) })
 	}
 }
 
 // rival is an own write that overlaps s and that the peer has not answered.
-func (v *volume) rival(s *span) *appReq {
+func (v *volume) rival(s *rangelock.Lock) *appReq {
 	t := &v.r.tl
 	for i, left := len(t.reqs)-1, t.unacked; i >= 0 && left > 0; i-- {
 		if q := t.reqs[i]; q.counted {
-			if q.v == v && writing(q.Sector, q.Size).conflicts(s) {
+			if q.v == v && rangelock.Write(q.Sector, q.Size).Conflicts(s) {
 				return q
 			}
 			left--
@@ -81,7 +82,7 @@ func (v *volume) rival(s *span) *appReq {
 // for their turn on the disk.
 func (w *peerWrite) contendIfAlive() {
 	if v := w.v; w.scope.active() && v.st.Role == wire.Primary && !v.replicates() {
-		v.r.ping(func(bool) { v.r.soon(w.contend) })
+		v.r.ping(func(bool) { v.r.sched.Soon(w.contend) })
 		return
 	}
 	w.contend()
@@ -99,9 +100,9 @@ func (w *peerWrite) contend() {
 	case !r.peer.resolve || !v.peer.numbers.arrived(w.after): // the answer to q may be on its way on the other socket
 		v.conflicts.held = append(v.conflicts.held, w)
 	default:
-		own := writing(q.Sector, q.Size)
+		own := rangelock.Write(q.Sector, q.Size)
 		cmd, first := wire.CmdRetryWrite, "remote"
-		if own.covers(&w.span) && q.local == currency.Written && (q.FUA || !w.disk.FUA) {
+		if own.Covers(&w.span) && q.local == currency.Written && (q.FUA || !w.disk.FUA) {
 			cmd, first = wire.CmdSuperseded, "local"
 		}
 		if q.Sector != w.disk.Sector || q.Size != w.disk.Size {
@@ -131,8 +132,8 @@ func (v *volume) contendAgain() {
 // refused is what P_SUPERSEDED and P_RETRY_WRITE make of the peer's part of a write. It is superseded only if
 // what replaces it is still to be written here: a kernel says so of a write, too, that began after this disk had that.
 func (q *appReq) refused(cmd wire.Command) currency.Part {
-	own := writing(q.Sector, q.Size)
-	replaces := func(w *peerWrite) bool { return w.span.covers(own) && (w.disk.FUA || !q.FUA) }
+	own := rangelock.Write(q.Sector, q.Size)
+	replaces := func(w *peerWrite) bool { return w.span.Covers(own) && (w.disk.FUA || !q.FUA) }
 	if cmd == wire.CmdSuperseded && slices.ContainsFunc(q.v.conflicts.held, replaces) {
 		return currency.Written
 	}
@@ -149,20 +150,20 @@ func (q *appReq) postpone() {
 	}
 	q.starting = true
 	v.conflicts.postponed = append(v.conflicts.postponed, q)
-	own := writing(q.Sector, q.Size)
-	if !v.r.peer.up || slices.ContainsFunc(v.diskOrder.list, func(s *span) bool { return s.peers && s.conflicts(own) }) {
-		v.r.soon(func() { v.resumePostponed(own) })
+	own := rangelock.Write(q.Sector, q.Size)
+	if !v.r.peer.up || v.diskOrder.HasPeerWrite(own) {
+		v.r.sched.Soon(func() { v.resumePostponed(own) })
 		return
 	}
-	v.r.after(v.r.net.PingTimeout, func() { v.resumePostponed(own) })
+	v.r.sched.After(v.r.net.PingTimeout, func() { v.resumePostponed(own) })
 }
 
 // resumePostponed begins those again that overlap s.
-func (v *volume) resumePostponed(s *span) {
+func (v *volume) resumePostponed(s *rangelock.Lock) {
 	qs := v.conflicts.postponed
 	v.conflicts.postponed = nil
 	for _, q := range qs {
-		if writing(q.Sector, q.Size).conflicts(s) {
+		if rangelock.Write(q.Sector, q.Size).Conflicts(s) {
 			q.write()
 		} else {
 			v.conflicts.postponed = append(v.conflicts.postponed, q)

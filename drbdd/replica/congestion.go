@@ -31,7 +31,7 @@ func (v *volume) congestion() {
 	}
 	v.logf(Info, "Congestion-%s threshold reached", what)
 	if r.net.OnCongestion == DisconnectPeer {
-		r.soon(r.disconnected)
+		r.sched.Soon(r.disconnected)
 		return
 	}
 	r.tl.next()
@@ -41,10 +41,10 @@ func (v *volume) congestion() {
 // leaveAhead begins to catch up once everything that was sent has arrived.
 func (v *volume) leaveAhead() {
 	r := v.r
-	if v.st.Conn != wire.Ahead || v.due.catchUp != nil && !v.due.catchUp.stopped {
+	if v.st.Conn != wire.Ahead || v.due.catchUp.Pending() {
 		return
 	}
-	v.due.catchUp = r.after(time.Second, func() {
+	v.due.catchUp = r.sched.After(time.Second, func() {
 		if v.st.Conn == wire.Ahead && r.tl.sectors == 0 {
 			v.startSource(causeCatchUp)
 		}

@@ -113,8 +113,8 @@ func (q *appReq) refusesDiscard() bool {
 	if why == "" {
 		why = v.claimDiscardRoom(q.Size)
 	}
-	if why != "" && (why != v.discardsRefused || v.r.now.Sub(v.refusalLogged) > 24*time.Hour) {
-		v.discardsRefused, v.refusalLogged = why, v.r.now
+	if why != "" && (why != v.discardsRefused || v.r.sched.Now().Sub(v.refusalLogged) > 24*time.Hour) {
+		v.discardsRefused, v.refusalLogged = why, v.r.sched.Now()
 		v.logf(Info, "discards are refused: %s", why)
 	}
 	return why != ""

@@ -5,6 +5,7 @@ import (
 
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/internal/currency"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -27,7 +28,7 @@ type backing struct {
 	limits  wire.QueueLimits
 	maxBio  uint32
 	name    string
-	grace   *timer // not nil once disk-timeout or detach --force has given the disk up: see hang.go
+	grace   *sched.Timer // not nil once disk-timeout or detach --force has given the disk up: see hang.go
 
 	discards discards
 	unwanted bool // a command is detaching it, so it is not readmitted
@@ -88,7 +89,7 @@ func (b *backing) submitFor(user diskUser, d Disk) {
 	d.Vol, d.ID = v.nr, r.id()
 	b.pending++
 	v.count.Local++
-	r.disks[d.ID] = diskIO{b: b, op: d.Op, fua: d.FUA, size: d.Size, late: b.watchIO(), user: user, since: r.now}
+	r.disks[d.ID] = diskIO{b: b, op: d.Op, fua: d.FUA, size: d.Size, late: b.watchIO(), user: user, since: r.sched.Now()}
 	r.do(d)
 }
 
@@ -98,14 +99,14 @@ type diskIO struct {
 	op    Op
 	fua   bool
 	size  uint32
-	late  *timer // disk-timeout
+	late  *sched.Timer // disk-timeout
 	user  diskUser
 	since time.Time
 }
 
 func (io *diskIO) ended(done DiskDone) {
 	b, v := io.b, io.b.v
-	io.late.stop()
+	io.late.Stop()
 	b.pending--
 	v.count.Local--
 	switch io.op {
@@ -207,14 +208,14 @@ func (v *volume) discardDisk(b *backing) {
 	}
 	b.failed = true
 	r := v.r
-	r.soon(r.settled)
+	r.sched.Soon(r.settled)
 	if b.ioError && b.opts.OnIOError == CallLocalIOError {
 		r.helper("local-io-error", v.nr, nil)
 	}
 	v.data.DiskFailed(v.situation(), b.recorded|b.replaced, !b.metaBad)
 	v.held.untilPeerHasNewUUID()
 	b.dropJobs()
-	r.soon(func() {
+	r.sched.Soon(func() {
 		b.al.Abandon()
 		b.whenIdle(func() { v.leaveFailed(b) })
 	})
@@ -251,7 +252,7 @@ func (v *volume) closeDisk() {
 		return
 	}
 	b.failed = true
-	b.grace.stop()
+	b.grace.Stop()
 	b.sums.known = nil
 	b.taint(0, b.bm.Bits()) // what is acknowledged late says nothing of the marks of the next disk
 	v.dsk = nil

@@ -44,8 +44,8 @@ func (t *transferLog) begin(r *Resource) {
 		}
 	}
 	if !r.strict {
-		t.limit.stop()
-		t.limit = r.after(epochTime, t.next)
+		t.limit.Stop()
+		t.limit = r.sched.After(epochTime, t.next)
 	}
 }
 
@@ -80,8 +80,8 @@ func (r *Resource) closeIdleEpoch() {
 		t.barrier(r, false)
 		return
 	}
-	if t.wake == nil || t.wake.stopped {
-		t.wake = r.after(barrierWait, func() { t.barrier(r, false) }) // reset stops it when the connection ends
+	if !t.wake.Pending() {
+		t.wake = r.sched.After(barrierWait, func() { t.barrier(r, false) }) // reset stops it when the connection ends
 	}
 }
 

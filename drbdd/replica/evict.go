@@ -68,7 +68,7 @@ func (e *eviction) localLimit() time.Duration { return 3 * e.limit }
 // sample runs every lag.Interval.
 func (e *eviction) sample() {
 	r := e.r
-	r.after(lag.Interval, e.sample)
+	r.sched.After(lag.Interval, e.sample)
 	local, peer := e.localWait(), e.peerWait()
 	if v := e.slowest; local >= lag.Slow && v.st.Disk < wire.UpToDate {
 		peer = 0 // The peer's packets may be queued behind this disk, which is not a good copy anyway.
@@ -99,11 +99,11 @@ func (e *eviction) localWait() (longest time.Duration) {
 		}
 		var wait time.Duration
 		if b.meta.writing != 0 {
-			wait = r.now.Sub(b.meta.since)
+			wait = r.sched.Now().Sub(b.meta.since)
 		}
 		for _, id := range sortedKeys(r.disks) {
 			if io := r.disks[id]; io.b == b {
-				wait = max(wait, r.now.Sub(io.since))
+				wait = max(wait, r.sched.Now().Sub(io.since))
 			}
 		}
 		if wait > longest && wait >= lag.Slow {
@@ -119,7 +119,7 @@ func (e *eviction) peerWait() (longest time.Duration) {
 	r := e.r
 	since := func(t time.Time) {
 		if !t.IsZero() {
-			longest = max(longest, r.now.Sub(t))
+			longest = max(longest, r.sched.Now().Sub(t))
 		}
 	}
 	blocked := r.suspFen // A handshake that hangs keeps the fence-peer handler from running.
@@ -132,7 +132,7 @@ func (e *eviction) peerWait() (longest time.Duration) {
 	if !blocked || !r.peer.up {
 		e.blocked = time.Time{}
 	} else if e.blocked.IsZero() {
-		e.blocked = r.now
+		e.blocked = r.sched.Now()
 	}
 	since(e.blocked)
 	since(e.peerProbe.began)
@@ -179,7 +179,7 @@ func (e *eviction) noteHealth() {
 		e.backoff.Healthy()
 	}
 	if r.allVolumes(func(v *volume) bool { return v.st.Peer == wire.Primary }) {
-		e.standbyAt = r.now
+		e.standbyAt = r.sched.Now()
 	}
 }
 
@@ -203,12 +203,12 @@ func (e *eviction) judgePeer() {
 	if e.peer.Delay() == 0 || !r.allVolumes((*volume).upToDate) {
 		return
 	}
-	if !e.peer.Waiting() || e.peer.Delay() < e.backoff.Limit(e.limit) || !e.local.Outruns(&e.peer, r.now) {
+	if !e.peer.Waiting() || e.peer.Delay() < e.backoff.Limit(e.limit) || !e.local.Outruns(&e.peer, r.sched.Now()) {
 		e.probeDisks()
 		return
 	}
 	pause := e.backoff.Evicted()
-	e.peer, e.evictedAt, e.dialAt = lag.Copy{}, r.now, r.now.Add(pause)
+	e.peer, e.evictedAt, e.dialAt = lag.Copy{}, r.sched.Now(), r.sched.Now().Add(pause)
 	r.lose(wire.Timeout, "evicting the peer: "+slowPeer+"; connecting again in "+pause.String())
 }
 
@@ -221,7 +221,7 @@ func (e *eviction) judgeDisk() {
 	due := e.local.Waiting() && e.local.Delay() >= v.eviction.backoff.Limit(e.localLimit())
 	if v.upToDate() {
 		e.probePeer(v)
-		due = due && v.dsk.bm.Count() == 0 && e.peer.Outruns(&e.local, e.r.now)
+		due = due && v.dsk.bm.Count() == 0 && e.peer.Outruns(&e.local, e.r.sched.Now())
 	}
 	if due {
 		e.evictDisk(v)
@@ -253,13 +253,13 @@ func (e *eviction) recall() {
 
 // probeDisks writes the super block of each local disk. If that is on another device, it also reads from the data.
 func (e *eviction) probeDisks() {
-	r, began := e.r, e.r.now
+	r, began := e.r, e.r.sched.Now()
 	if e.diskProbes > 0 {
 		return
 	}
 	ended := func() {
 		if e.diskProbes--; e.diskProbes == 0 {
-			e.local.Probed(began, r.now)
+			e.local.Probed(began, r.sched.Now())
 		}
 	}
 	for _, v := range r.vols {
@@ -281,7 +281,7 @@ func (e *eviction) probeDisks() {
 // probePeer reads a block from the peer's disk.
 func (e *eviction) probePeer(v *volume) {
 	if e.peerProbe.id == 0 && inside(v, 0, probeSize) {
-		e.peerProbe = peerProbe{id: e.r.id(), began: e.r.now}
+		e.peerProbe = peerProbe{id: e.r.id(), began: e.r.sched.Now()}
 		v.send(wire.CmdDataRequest, wire.BlockReq{BlockID: e.peerProbe.id, Size: probeSize})
 	}
 }
@@ -292,7 +292,7 @@ func (e *eviction) endsProbe(id uint64, ok bool) bool {
 		return false
 	}
 	if ok {
-		e.peer.Probed(e.peerProbe.began, e.r.now)
+		e.peer.Probed(e.peerProbe.began, e.r.sched.Now())
 	}
 	e.peerProbe = peerProbe{}
 	return true
@@ -302,14 +302,14 @@ func (e *eviction) endsProbe(id uint64, ok bool) bool {
 // the peer. A Secondary waits for its disk to recover, because a resync that fails would leave that disk Inconsistent.
 func (e *eviction) delaysDial() bool {
 	r := e.r
-	if r.awaitsLastCopy() || r.now.Before(e.refusedUntil) {
+	if r.awaitsLastCopy() || r.sched.Now().Before(e.refusedUntil) {
 		return true
 	}
 	if r.role() != wire.Primary {
-		return e.warns(&e.local) && r.now.Sub(e.standbyAt) < lag.MaxPause
+		return e.warns(&e.local) && r.sched.Now().Sub(e.standbyAt) < lag.MaxPause
 	}
-	unfenced := r.suspFen && r.now.Sub(e.evictedAt) >= fencingLimit
-	return r.now.Before(e.dialAt) && !unfenced && r.allVolumes((*volume).upToDate)
+	unfenced := r.suspFen && r.sched.Now().Sub(e.evictedAt) >= fencingLimit
+	return r.sched.Now().Before(e.dialAt) && !unfenced && r.allVolumes((*volume).upToDate)
 }
 
 // noteFault records why the disk is about to be given up, so that it is readmitted later.

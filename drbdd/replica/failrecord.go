@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/internal/currency"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -35,8 +36,8 @@ type failureRecord struct {
 	standby  bool     // when last connected, this node was the Secondary of a Primary that may have continued since
 	writing  uint64   // the ID of the action whose result counts
 	counter  uint64   // the highest confirmation that may be on the last disk
-	retry    *timer
-	limit    *timer
+	retry    *sched.Timer
+	limit    *sched.Timer
 }
 
 // claimOf returns the claims of a disk that has exactly this super block.
@@ -121,14 +122,14 @@ func (f *failureRecord) begin() {
 	if !v.data.Holds(currency.FailureNotRecorded) {
 		v.data.Hold(currency.FailureNotRecorded)
 		r.unrecorded++
-		f.limit = r.after(recordLimit, f.overdue)
+		f.limit = r.sched.After(recordLimit, f.overdue)
 	}
 	f.write()
 }
 
 func (f *failureRecord) write() {
 	r, id := f.v.r, f.v.r.id()
-	f.retry.stop()
+	f.retry.Stop()
 	f.writing = id
 	r.metas[id] = func(ok bool) {
 		switch {
@@ -137,7 +138,7 @@ func (f *failureRecord) write() {
 			f.stored = true
 			f.stop()
 		default:
-			f.retry = r.after(recordRetry, f.write)
+			f.retry = r.sched.After(recordRetry, f.write)
 		}
 	}
 	r.do(RecordFailure{Vol: f.v.nr, ID: id, UUIDs: f.claims, AnyDisk: !f.seen, Counter: f.counter})
@@ -190,7 +191,7 @@ func (f *failureRecord) overdue() {
 
 // disconnect makes the peer run its fence-peer handler before it continues. A Primary does that once it is demoted.
 func (f *failureRecord) disconnect() {
-	f.limit = f.v.r.after(recordRetry, f.disconnect)
+	f.limit = f.v.r.sched.After(recordRetry, f.disconnect)
 	if f.v.st.Role != wire.Primary {
 		f.v.r.lose(wire.NetworkFailure, "")
 	}
@@ -199,10 +200,10 @@ func (f *failureRecord) disconnect() {
 // stop ends the attempts to write the record.
 func (f *failureRecord) stop() {
 	if f.writing != 0 {
-		f.v.r.soon(f.v.r.changed) // confirmOutdate may be waiting.
+		f.v.r.sched.Soon(f.v.r.changed) // confirmOutdate may be waiting.
 	}
 	f.writing = 0
-	f.retry.stop()
+	f.retry.Stop()
 	f.release()
 }
 
@@ -212,12 +213,12 @@ func (f *failureRecord) release() {
 	if !v.data.Holds(currency.FailureNotRecorded) {
 		return
 	}
-	f.limit.stop()
+	f.limit.Stop()
 	if r.unrecorded--; r.unrecorded == 0 {
 		r.out, r.withheld = append(r.out, r.withheld...), nil
 	}
 	v.held.release(currency.FailureNotRecorded)
-	r.soon(r.settled)
+	r.sched.Soon(r.settled)
 }
 
 // hidesFailure reports whether the peer must not learn of a failed disk yet, because it could then write without it.

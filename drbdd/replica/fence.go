@@ -84,12 +84,12 @@ func (v *volume) fenceOrMeet(met func(), done func(ok bool)) {
 		}, again)
 		return
 	}
-	over := r.after(time.Hour, func() {}) // A waiter needs a timer. The shell ends a handler much earlier.
+	over := r.sched.After(time.Hour, func() {}) // A waiter needs a timer. The shell ends a handler much earlier.
 	r.fence(func() bool { return connected }, func(ok bool) {
-		over.stop()
+		over.Stop()
 		done(ok)
 	})
-	if over.stopped {
+	if !over.Pending() {
 		return
 	}
 	r.waiting = append(r.waiting, waiter{over: over, try: func() bool {

@@ -59,7 +59,7 @@ func (v *volume) followBitmaps(os, ns state.State) {
 	switch ns.Conn { // (c)
 	case wire.WFBitMapS:
 		v.data.ChosenAsSource()
-		v.r.soon(v.startBitmapSource)
+		v.r.sched.Soon(v.startBitmapSource)
 	case wire.WFBitMapT:
 		v.data.ChosenAsTarget()
 		v.bitmaps.in = nil
@@ -83,7 +83,7 @@ func (v *volume) followConn(os, ns state.State) {
 	switch ns.Conn {
 	case wire.Ahead: // (i)
 		v.sendState()
-		v.r.soon(func() {
+		v.r.sched.Soon(func() {
 			if v.r.tl.sectors == 0 { // no answer to a barrier will come
 				v.leaveAhead()
 			}
@@ -143,7 +143,7 @@ func (v *volume) superSoon() {
 		return
 	}
 	b.superDirty = true
-	v.r.soon(b.scope().do(func() {
+	v.r.sched.Soon(b.scope().do(func() {
 		if b.superDirty {
 			b.syncSuper(nil)
 		}
@@ -160,9 +160,9 @@ func (v *volume) followFencing(os, ns state.State) {
 	if lostConnection(os, ns) && ns.PDisk >= wire.DUnknown {
 		// Two Primaries that meet again cannot make their disks equal, and the result of the handler would not count.
 		v.r.fenceFirst = v.r.fenceFirst || os.Peer == wire.Primary
-		v.r.soon(v.r.lostUnfenced)
+		v.r.sched.Soon(v.r.lostUnfenced)
 	} else if (ns.SuspFen && !os.SuspFen) || handshakeUndidFencing { // an attach can suspend I/O, too
-		v.r.soon(v.r.lostUnfenced)
+		v.r.sched.Soon(v.r.lostUnfenced)
 	}
 }
 

@@ -134,7 +134,7 @@ func (v *volume) gotUUIDs(u wire.UUIDs) {
 	// A peer that declares both disks to be good does not know of one that is being attached: its answer follows.
 	v.peer.uuids, v.peer.owesAttach = &u, v.peer.owesAttach && u.Flags&wire.UUIDSkipInitialSync != 0
 	if !currency.Same(u.Current, v.data.Exposed()) {
-		v.r.soon(v.held.peerHasNewUUID)
+		v.r.sched.Soon(v.held.peerHasNewUUID)
 	}
 	if v.st.Conn >= wire.Connected {
 		v.data.FollowSecondPrimary(v.situation(), v.st.Peer) // the other Primary has resumed first, before the resync to this node began

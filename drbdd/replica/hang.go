@@ -1,18 +1,22 @@
 package replica
 
-import "time"
+import (
+	"time"
+
+	"example.org/classicha.git/drbdd/replica/internal/sched"
+)
 
 // hangGrace is how long a disk that was given up may still take for its outstanding I/O, and again for its last
 // metadata write. A working disk finishes in that time and records that it is outdated.
 const hangGrace = 500 * time.Millisecond
 
 // watchIO starts the disk-timeout for one data or metadata request. It returns nil if there is no timeout.
-func (b *backing) watchIO() *timer {
+func (b *backing) watchIO() *sched.Timer {
 	v := b.v
 	if b.opts.DiskTimeout <= 0 {
 		return nil
 	}
-	return v.r.after(b.opts.DiskTimeout, func() {
+	return v.r.sched.After(b.opts.DiskTimeout, func() {
 		if b.grace == nil {
 			v.logf(Error, "Local backing device failed to meet the disk-timeout")
 			b.noteFault("has exceeded disk-timeout")
@@ -35,8 +39,8 @@ func (v *volume) forceDetach(b *backing) {
 }
 
 func (b *backing) startGrace() {
-	b.grace.stop()
-	b.grace = b.v.r.after(hangGrace, b.abandonDisk)
+	b.grace.Stop()
+	b.grace = b.v.r.sched.After(hangGrace, b.abandonDisk)
 }
 
 // abandonDisk ends all outstanding I/O of a failed disk as if it had returned an error. Reads are then retried on the

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/drbdd/replica/internal/currency"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -12,8 +13,8 @@ import (
 type heldAcks struct {
 	v          *volume
 	requests   []*appReq
-	peerWrites []func() // each continues one write of the peer
-	peerUUID   *timer   // limits the hold PeerHasOldUUID
+	peerWrites []func()     // each continues one write of the peer
+	peerUUID   *sched.Timer // limits the hold PeerHasOldUUID
 }
 
 // ackBlocker returns why the request must not be acknowledged yet. For a flush, call it when the disks have completed it.
@@ -80,8 +81,8 @@ func (h *heldAcks) untilPeerHasNewUUID() {
 		return
 	}
 	v.data.Hold(currency.PeerHasOldUUID)
-	var limit *timer
-	limit = v.r.after(v.r.net.Timeout, func() {
+	var limit *sched.Timer
+	limit = v.r.sched.After(v.r.net.Timeout, func() {
 		v.r.ping(func(bool) {
 			if h.peerUUID == limit {
 				h.peerHasNewUUID()
@@ -94,7 +95,7 @@ func (h *heldAcks) untilPeerHasNewUUID() {
 // peerHasNewUUID ends that hold. It is also called when the peer or its disk is lost.
 func (h *heldAcks) peerHasNewUUID() {
 	if h.v.data.Holds(currency.PeerHasOldUUID) {
-		h.peerUUID.stop()
+		h.peerUUID.Stop()
 		h.peerUUID = nil
 		h.release(currency.PeerHasOldUUID)
 	}

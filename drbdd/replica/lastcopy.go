@@ -63,6 +63,6 @@ func (e *eviction) refuseHandshake(diskMissing bool) {
 		e.r.disconnected()
 		return
 	}
-	e.refusedUntil = e.r.now.Add(refusalPause)
+	e.refusedUntil = e.r.sched.Now().Add(refusalPause)
 	e.r.lose(wire.NetworkFailure, "the disk with the current data is detached; connecting again later")
 }

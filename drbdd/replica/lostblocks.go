@@ -98,9 +98,9 @@ func (v *volume) gotUnreadable(sector uint64, size uint32) {
 		return
 	}
 	t.remove(x)
-	t.pace.Arrived(x.pages(), v.r.now.Sub(x.asked))
+	t.pace.Arrived(x.pages(), v.r.sched.Now().Sub(x.asked))
 	t.singly.Add(metadata.Difference{First: sector / 8, N: x.pages()})
-	v.peerOrder.leave(x.span)
+	v.peerOrder.Leave(x.span)
 	if t.scope.active() {
 		t.askOn()
 		t.checkEnd() // The range waits for the next pass. Going back now would repeat the requests that are under way.

@@ -48,7 +48,7 @@ func (b *backing) loadMedia(checksums Checksums) {
 	b.sums.noteCrash(h.Synchronous)
 	b.scrub = scrub{b: b, v: b.v, progress: h.Scrub}
 	if b.v.r.scrubEvery > 0 && h.Scrub.Since == 0 {
-		b.scrub.progress.Since = b.v.r.now.UnixNano()
+		b.scrub.progress.Since = b.v.r.sched.Now().UnixNano()
 	}
 }
 
@@ -156,8 +156,8 @@ func (m *media) classify(sector uint64, size uint32, then func(local bool)) {
 	b, r := m.b, m.b.v.r
 	known := m.isBad(metadata.Covering(sector, size))
 	repairs := b.opts.RepairErrors || m.repairing(metadata.Covering(sector, size))
-	if r.now.Sub(m.windowStart) > time.Hour {
-		m.windowStart, m.readErrors = r.now, 0
+	if r.sched.Now().Sub(m.windowStart) > time.Hour {
+		m.windowStart, m.readErrors = r.sched.Now(), 0
 	}
 	if !known {
 		m.readErrors++

@@ -90,7 +90,7 @@ func (b *backing) step() {
 func (b *backing) dropJobs() {
 	jobs := b.meta.jobs
 	b.meta.jobs = nil
-	b.v.r.soon(func() {
+	b.v.r.sched.Soon(func() {
 		for _, j := range jobs {
 			for _, f := range j.done {
 				f()
@@ -110,9 +110,9 @@ func (b *backing) startMeta(sync MetaSync, ws []MetaWrite) {
 	v, r := b.v, b.v.r
 	id, late := r.id(), b.watchIO()
 	b.pending++
-	b.meta.writing, b.meta.since = id, r.now
+	b.meta.writing, b.meta.since = id, r.sched.Now()
 	r.metas[id] = func(ok bool) {
-		late.stop()
+		late.Stop()
 		b.pending--
 		b.meta.writing = 0
 		if !ok {

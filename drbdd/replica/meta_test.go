@@ -26,7 +26,7 @@ func TestMarksAreWrittenThoughThePrimaryIsBack(t *testing.T) {
 		t.Fatalf("%d flushes before the marks, want 1", len(flushes))
 	}
 	b.super.Flags |= metadata.PrimaryInd
-	for _, a := range r.Step(r.now, DiskDone{ID: flushes[0], OK: true}) {
+	for _, a := range r.Step(r.sched.Now(), DiskDone{ID: flushes[0], OK: true}) {
 		if m, ok := a.(Meta); ok && m.Writes[0].Off == bitmapAt && m.Writes[0].Data[0] == 1 {
 			return
 		}
@@ -40,7 +40,7 @@ func TestFailedDiskKeepsItsActivityLog(t *testing.T) {
 	b := &backing{v: newVolume(r, 0, 0), bm: &metadata.Bitmap{}, recorded: metadata.PrimaryInd | metadata.Consistent}
 	b.v.dsk = b
 	b.v.discardDisk(b)
-	r.Step(r.now, Tick{})
+	r.Step(r.sched.Now(), Tick{})
 	if len(r.metas) != 1 || !b.super.Flags.Has(metadata.PrimaryInd) {
 		t.Errorf("%d super blocks are written, flags %s; want one with PRIMARY_IND", len(r.metas), b.super.Flags)
 	}

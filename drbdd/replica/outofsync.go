@@ -101,7 +101,7 @@ func (v *volume) cleared(x *rsBlock, ok bool) {
 		return
 	}
 	if v.dsk.clear(x) > 0 && v.rs != nil {
-		v.r.soon(func() { // these may have been the last blocks of the resync
+		v.r.sched.Soon(func() { // these may have been the last blocks of the resync
 			v.source.checkEnd()
 			v.target.checkEnd()
 		})

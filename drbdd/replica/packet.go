@@ -14,7 +14,7 @@ func (r *Resource) packet(p Packet) {
 		r.free(p.Buf)
 		return
 	}
-	r.peer.received = r.now
+	r.peer.received = r.sched.Now()
 	if p.Sock == wire.MetaSocket {
 		r.metaPacket(p)
 		return

@@ -1,6 +1,9 @@
 package replica
 
-import "example.org/classicha.git/drbdd/wire"
+import (
+	"example.org/classicha.git/drbdd/replica/internal/rangelock"
+	"example.org/classicha.git/drbdd/wire"
+)
 
 // peerIO is what is under way here for the peer, also since an earlier session.
 type peerIO struct {
@@ -28,7 +31,7 @@ func (v *volume) arrived() {
 	fs := v.peerIO.onArrival
 	v.peerIO.onArrival = nil
 	for _, f := range fs {
-		v.r.soon(f)
+		v.r.sched.Soon(f)
 	}
 }
 
@@ -105,9 +108,9 @@ func (v *volume) readForPeer(b *backing, d Disk, wanted func() bool, answer func
 // readOrdered reads after the earlier writes to the range. Later writes wait until done calls leave. If the disk is
 // gone, or wanted returns false, nothing is read and the result is empty. wanted may be nil.
 func (v *volume) readOrdered(b *backing, d Disk, wanted func() bool, done func(result DiskDone, leave func())) {
-	s := reading(d.Sector, d.Size)
-	end := func(result DiskDone) { done(result, func() { v.diskOrder.leave(s) }) }
-	v.diskOrder.enter(s, func() {
+	s := rangelock.Read(d.Sector, d.Size)
+	end := func(result DiskDone) { done(result, func() { v.diskOrder.Leave(s) }) }
+	v.diskOrder.Enter(s, func() {
 		if b.gone() || wanted != nil && !wanted() {
 			end(DiskDone{})
 		} else {

@@ -49,9 +49,9 @@ func (r *Resource) peerFenced() {
 		if ended {
 			return
 		}
-		silent := min(r.now.Sub(r.peer.pingAt), r.now.Sub(r.peer.received))
+		silent := min(r.sched.Now().Sub(r.peer.pingAt), r.sched.Now().Sub(r.peer.received))
 		if silent < timeout {
-			r.after(timeout-silent, check)
+			r.sched.After(timeout-silent, check)
 			return
 		}
 		r.lose(wire.NetworkFailure, "the peer was fenced and does not answer a ping")
@@ -63,7 +63,7 @@ func (r *Resource) peerFenced() {
 func (r *Resource) retryFencing() {
 	r.fenceHinted = r.fencing
 	if r.fenceAgain != nil {
-		r.fenceAgain.stop()
+		r.fenceAgain.Stop()
 		r.fenceAgain = nil
 		r.refence()
 	}

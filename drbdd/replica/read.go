@@ -58,7 +58,7 @@ func (q *appReq) localReadEnded(b *backing, ok bool) {
 func (q *appReq) remoteRead() {
 	v, r := q.v, q.v.r
 	q.block = r.id()
-	q.since = r.now
+	q.since = r.sched.Now()
 	v.app.remoteReads[q.block] = q
 	v.count.Pending++
 	r.tl.barrier(r, false)

@@ -11,7 +11,7 @@ const refencePause = 5 * time.Second
 // loss; then its result is ignored.
 func (r *Resource) lostUnfenced() {
 	r.fenceDue, r.fenceFailed = true, false
-	r.fenceAgain.stop()
+	r.fenceAgain.Stop()
 	r.fenceAgain = nil
 	r.refence()
 }
@@ -51,7 +51,7 @@ func (r *Resource) unfenced() bool {
 // peer would wait for ever, or go on beside one that is not outdated. A promotion fails
 // instead, and is up to who wants it.
 func (r *Resource) fenceEnded(was fenceEnd) {
-	r.fenceAgain.stop()
+	r.fenceAgain.Stop()
 	r.fenceAgain = nil
 	hinted := r.fenceHinted
 	r.fenceHinted = false
@@ -70,7 +70,7 @@ func (r *Resource) fenceEnded(was fenceEnd) {
 		if hinted {
 			break
 		}
-		r.fenceAgain = r.after(refencePause, func() {
+		r.fenceAgain = r.sched.After(refencePause, func() {
 			r.fenceAgain = nil
 			r.refence()
 		})

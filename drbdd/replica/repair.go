@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/internal/rangelock"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -58,7 +59,7 @@ func (v *volume) followMedia(os, ns state.State) {
 	interrupted := mirrored(os) || os.Conn != ns.Conn || os.Disk != ns.Disk
 	if !mirrored(ns) && interrupted && len(m.repairs) > 0 && m.repairs[0].request != 0 {
 		m.repairs[0].request = 0
-		v.r.soon(m.repairs[0].undelivered)
+		v.r.sched.Soon(m.repairs[0].undelivered)
 	}
 	kernelEnded := ns.Peer == wire.Secondary && len(m.kernelWrote.Words) > 0
 	if kernelEnded {
@@ -72,7 +73,7 @@ func (v *volume) followMedia(os, ns state.State) {
 		b.scrub.resume()
 	}
 	if mirrored(ns) && (!mirrored(os) || kernelEnded) && len(m.bad.Runs()) > 0 {
-		v.r.after(time.Second, b.scrub.scope.do(m.retryAll)) // by then the peer is UpToDate in its own view too
+		v.r.sched.After(time.Second, b.scrub.scope.do(m.retryAll)) // by then the peer is UpToDate in its own view too
 	}
 }
 
@@ -103,7 +104,7 @@ func (m *media) repairForRead(sector uint64, size uint32, done func()) {
 	first, n := metadata.Covering(sector, size)
 	x := &repair{next: first, end: first + n, done: done}
 	if r := m.b.v.r; r.net != nil {
-		x.waitUntil = r.now.Add(2 * r.net.Timeout)
+		x.waitUntil = r.sched.Now().Add(2 * r.net.Timeout)
 	}
 	m.queue(x)
 }
@@ -119,7 +120,7 @@ func (v *volume) repairCmd(id uint64, d RepairCmd) {
 func (m *media) queue(x *repair) {
 	x.m = m
 	if m.repairs = append(m.repairs, x); len(m.repairs) == 1 {
-		m.b.v.r.soon(x.start)
+		m.b.v.r.sched.Soon(x.start)
 	}
 }
 
@@ -193,13 +194,13 @@ func (m *media) releaseTurn() {
 		return
 	}
 	if m.repairs = m.repairs[1:]; len(m.repairs) > 0 {
-		m.b.v.r.soon(m.repairs[0].start)
+		m.b.v.r.sched.Soon(m.repairs[0].start)
 	}
 }
 
 func (x *repair) advance() {
 	x.next, x.tries = x.next+1, 0
-	x.m.b.v.r.soon(x.start)
+	x.m.b.v.r.sched.Soon(x.start)
 }
 
 // unreadable continues with a block that could not be read. local is the result of classify.
@@ -234,7 +235,7 @@ func (x *repair) failDisk(what string) {
 func (x *repair) overtakesOwnWrite() bool {
 	v, r := x.m.b.v, x.m.b.v.r
 	return !r.peer.dialect.Ordered && slices.ContainsFunc(r.tl.reqs, func(q *appReq) bool {
-		return q.v == v && q.net.InFlight() && writing(q.Sector, q.Size).conflicts(reading(v.blockRange(x.next, 1)))
+		return q.v == v && q.net.InFlight() && rangelock.Write(q.Sector, q.Size).Conflicts(rangelock.Read(v.blockRange(x.next, 1)))
 	})
 }
 
@@ -262,8 +263,8 @@ func (x *repair) fetch() {
 	case why != "":
 		x.giveUp(why)
 		return
-	case x.overtakesOwnWrite() && v.r.now.Before(x.waitUntil):
-		v.r.after(repairPoll, x.fetch)
+	case x.overtakesOwnWrite() && v.r.sched.Now().Before(x.waitUntil):
+		v.r.sched.After(repairPoll, x.fetch)
 		return
 	case x.overtakesOwnWrite():
 		x.undelivered()
@@ -341,19 +342,19 @@ func (x *repair) saveAndRewrite(d Disk) {
 // rewrite writes the peer's copy, unless it may have become old.
 func (x *repair) rewrite(d Disk) {
 	b, v := x.m.b, x.m.b.v
-	s, valid := writing(d.Sector, d.Size), b.scrub.scope
+	s, valid := rangelock.Write(d.Sector, d.Size), b.scrub.scope
 	if x.proof != nil {
 		valid = x.proof.scope
 	}
 	release := func() {
 		v.r.free(d.Buf)
-		v.diskOrder.leave(s)
+		v.diskOrder.Leave(s)
 	}
-	v.diskOrder.enter(s, func() {
+	v.diskOrder.Enter(s, func() {
 		if x.written || !valid.active() || x.refusal() != "" || !inside(v, d.Sector, d.Size) {
 			release()
 			if x.tries++; x.proof == nil && x.tries < repairTries {
-				v.r.soon(x.start)
+				v.r.sched.Soon(x.start)
 			} else {
 				x.advance()
 			}
@@ -414,7 +415,7 @@ func (m *media) countRepair(sector uint64, p *proof) {
 		m.counts.Corrected++
 		v.logf(Alert, "repaired the block at sector %d on %s from the peer: it did not match its checksum", sector, b.name)
 	}
-	m.counts.Last = v.r.now.UnixNano()
+	m.counts.Last = v.r.sched.Now().UnixNano()
 	b.scrub.repaired++
 	v.r.changes++
 	b.superSoon()

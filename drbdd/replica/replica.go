@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/replica/internal/invariants"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/random"
@@ -18,15 +19,13 @@ type Resource struct {
 	opts   ResourceOptions
 	dice   random.Source
 
-	now     time.Time
+	sched   sched.Scheduler
 	out     []Action
-	timers  timers
 	lastID  uint64
 	disks   map[uint64]diskIO
 	metas   map[uint64]func(ok bool)
 	helpers map[uint64]func(code int)
 	sent    map[uint64]func()
-	later   []func() // to be run at the end of the Step, in order
 	waiting []waiter // for the next change of a state
 
 	vols []*volume // by number
@@ -52,12 +51,12 @@ type Resource struct {
 	noDataFails            bool // resume-io: I/O without data is not frozen again
 	fencing                bool // the handler runs
 	fenceWaits             []fenceWait
-	fenceDue               bool   // a Primary lost its peer, and no result counted since
-	fenceFirst             bool   // that peer was Primary, too: it is not looked for before the handler has ended
-	fenceFailed            bool   // the handler is tried again: fenceCode was its last word
-	fenceCode              int    // of a handler that failed
-	fenceAgain             *timer // calls it again
-	fenceHinted            bool   // RetryFencing came while the handler ran
+	fenceDue               bool         // a Primary lost its peer, and no result counted since
+	fenceFirst             bool         // that peer was Primary, too: it is not looked for before the handler has ended
+	fenceFailed            bool         // the handler is tried again: fenceCode was its last word
+	fenceCode              int          // of a handler that failed
+	fenceAgain             *sched.Timer // calls it again
+	fenceHinted            bool         // RetryFencing came while the handler ran
 	sessions               uint64
 	dialing                bool // the peer is looked for as soon as the disks are settled
 	changes                uint64
@@ -77,7 +76,7 @@ func New(cfg Config, seed uint64) *Resource {
 	r.records, r.evict = cfg.RecordFailures, eviction{r: r, limit: cfg.EvictAfter}
 	r.retireAfter = cfg.RetireAfter
 	if cfg.EvictAfter > 0 {
-		r.after(0, r.evict.sample)
+		r.sched.After(0, r.evict.sample)
 	}
 	r.scrubEvery = cfg.ScrubEvery
 	r.tl.reset()
@@ -90,14 +89,11 @@ func New(cfg Config, seed uint64) *Resource {
 // Step takes an event and returns what is to be done, in order. The slice is
 // valid until the next Step.
 func (r *Resource) Step(now time.Time, ev Event) []Action {
-	if now.After(r.now) {
-		r.now = now
-	}
 	r.out = r.out[:0]
 	if r.checker != nil {
 		r.checker.beforeStep(ev)
 	}
-	r.timers.run(r.now)
+	r.sched.Advance(now)
 	switch e := ev.(type) {
 	case Request:
 		r.request(e)
@@ -151,25 +147,18 @@ func (r *Resource) Step(now time.Time, ev Event) []Action {
 // settle runs what was put off until the event is processed, and what follows
 // from that.
 func (r *Resource) settle() {
-	for len(r.later) > 0 {
-		f := r.later[0]
-		r.later = r.later[1:]
-		f()
-	}
+	r.sched.RunDeferred()
 	r.closeIdleEpoch()
 }
 
 // Next is when a Tick is wanted; the zero time is never.
-func (r *Resource) Next() time.Time { return r.timers.next() }
+func (r *Resource) Next() time.Time { return r.sched.Next() }
 
 func (r *Resource) do(a Action) {
 	if r.unrecorded == 0 || !r.withhold(a) {
 		r.out = append(r.out, a)
 	}
 }
-
-// soon runs f when the present event is processed.
-func (r *Resource) soon(f func()) { r.later = append(r.later, f) }
 
 // Changes grows whenever View has something new besides counters and progress.
 func (r *Resource) Changes() uint64 { return r.changes }
@@ -222,15 +211,15 @@ func (r *Resource) helper(name string, vol int, f func(code int)) {
 
 // waiter is a request that could not be carried out in a transient state.
 type waiter struct {
-	try  func() bool // tells whether it is over
-	over *timer      // gives up
+	try  func() bool  // tells whether it is over
+	over *sched.Timer // gives up
 }
 
 // retry tries again after each change of a state, until that succeeds or the
 // time is over; then gone runs.
 func (r *Resource) retry(d time.Duration, try func() bool, gone func()) {
 	w := waiter{try: try}
-	w.over = r.after(d, func() {
+	w.over = r.sched.After(d, func() {
 		r.waiting = slices.DeleteFunc(r.waiting, func(x waiter) bool { return x.over == w.over })
 		gone()
 	})
@@ -243,15 +232,15 @@ func (r *Resource) changed() {
 	if len(r.waiting) == 0 {
 		return
 	}
-	r.soon(func() {
+	r.sched.Soon(func() {
 		ws := r.waiting
 		r.waiting = nil
 		for _, w := range ws {
-			if w.over.stopped {
+			if !w.over.Pending() {
 				continue
 			}
 			if w.try() {
-				w.over.stop()
+				w.over.Stop()
 			} else {
 				r.waiting = append(r.waiting, w)
 			}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/replica/internal/currency"
+	"example.org/classicha.git/drbdd/replica/internal/rangelock"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -24,9 +25,9 @@ type appIO struct {
 type appReq struct {
 	Request
 	v         *volume
-	diskSpan  *span  // in volume.diskOrder
-	peerSpan  *span  // in volume.peerOrder
-	block     uint64 // its number on the wire
+	diskSpan  *rangelock.Lock // in volume.diskOrder
+	peerSpan  *rangelock.Lock // in volume.peerOrder
+	block     uint64          // its number on the wire
 	epoch     uint32
 	local     currency.Part
 	net       currency.Part
@@ -51,7 +52,7 @@ type appReq struct {
 	repairs   uint8    // reads: how many repairs have ended
 	mustFail  bool     // the write has failed on a disk that stays UpToDate
 
-	spans     [2]span // memory for diskSpan and peerSpan: see newSpan
+	spans     [2]rangelock.Lock // memory for diskSpan and peerSpan: see newSpan
 	spansUsed uint8
 }
 
@@ -71,7 +72,7 @@ func (r *Resource) request(e Request) {
 	}
 	v.count.Application++
 	v.app.sectors += uint64(e.Size / 512)
-	q := &appReq{Request: e, v: v, since: r.now}
+	q := &appReq{Request: e, v: v, since: r.sched.Now()}
 	q.FUA = e.FUA || e.Op == Write && v.writesThrough()
 	v.app.flushes.observe(e)
 	q.start()
@@ -91,10 +92,10 @@ func (q *appReq) start() {
 		q.flush()
 	default:
 		q.starting = true
-		if q.peerSpan = q.newSpan(); v.peerOrder.enterNow(q.peerSpan) {
+		if q.peerSpan = q.newSpan(); v.peerOrder.EnterNow(q.peerSpan) {
 			q.enterDiskOrder()
 		} else {
-			q.peerSpan.run = q.enterDiskOrder
+			q.peerSpan.WhenGranted(q.enterDiskOrder)
 		}
 	}
 }
@@ -103,8 +104,8 @@ func (q *appReq) start() {
 func (q *appReq) enterDiskOrder() {
 	v := q.v
 	if !v.r.twoPrimaries() {
-		if q.diskSpan = q.newSpan(); !v.diskOrder.enterNow(q.diskSpan) {
-			q.diskSpan.run = q.hotWrite
+		if q.diskSpan = q.newSpan(); !v.diskOrder.EnterNow(q.diskSpan) {
+			q.diskSpan.WhenGranted(q.hotWrite)
 			return
 		}
 	}
@@ -113,13 +114,13 @@ func (q *appReq) enterDiskOrder() {
 
 // newSpan returns an entry for the range of the write. No entry is used twice, because that of an earlier attempt may
 // still be in a list.
-func (q *appReq) newSpan() *span {
+func (q *appReq) newSpan() *rangelock.Lock {
 	if int(q.spansUsed) == len(q.spans) {
-		return writing(q.Sector, q.Size)
+		return rangelock.Write(q.Sector, q.Size)
 	}
 	s := &q.spans[q.spansUsed]
 	q.spansUsed++
-	*s = *writing(q.Sector, q.Size)
+	*s = *rangelock.Write(q.Sector, q.Size)
 	return s
 }
 
@@ -136,12 +137,12 @@ func (q *appReq) answer(err Errno, from Buf) {
 }
 
 // leaveWrite gives up the ranges of a write.
-func (v *volume) leaveWrite(s, a *span) {
+func (v *volume) leaveWrite(s, a *rangelock.Lock) {
 	if s != nil {
-		v.diskOrder.leave(s)
+		v.diskOrder.Leave(s)
 	}
 	if a != nil {
-		v.peerOrder.leave(a)
+		v.peerOrder.Leave(a)
 	}
 }
 
@@ -249,8 +250,8 @@ func (q *appReq) write() {
 	case !local && !remote:
 		q.noData()
 	case q.diskSpan == nil: // with two Primaries its turn on the disk comes last
-		q.diskSpan, q.starting = writing(q.Sector, q.Size), true
-		v.diskOrder.enter(q.diskSpan, func() { q.write() })
+		q.diskSpan, q.starting = rangelock.Write(q.Sector, q.Size), true
+		v.diskOrder.Enter(q.diskSpan, func() { q.write() })
 	case local && v.dsk.delaysWrite(q.Sector, q.Size):
 		q.starting = true
 		v.dsk.afterDelay(q.write)
@@ -287,7 +288,7 @@ func (q *appReq) issue(local, remote bool) {
 		r.tl.ghost(q)
 	}
 	q.starting, q.issued, q.disk = false, true, b
-	q.local, q.net, q.done, q.since, q.inSync, q.lostThere, q.marked = currency.Unused, currency.Unused, false, r.now, false, false, nil
+	q.local, q.net, q.done, q.since, q.inSync, q.lostThere, q.marked = currency.Unused, currency.Unused, false, r.sched.Now(), false, false, nil
 	if remote {
 		q.net = currency.Pending
 		r.tl.send(r, q)

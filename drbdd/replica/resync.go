@@ -3,6 +3,8 @@ package replica
 import (
 	"time"
 
+	"example.org/classicha.git/drbdd/replica/internal/rangelock"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -19,8 +21,8 @@ type resync struct {
 	paused        time.Duration
 	pausedAt      time.Time
 	marks         []Mark
-	turn          *timer // the target's next requests, or the source's wait for an old target
-	saver         *timer
+	turn          *sched.Timer // the target's next requests, or the source's wait for an old target
+	saver         *sched.Timer
 	finishes      bool
 }
 
@@ -28,7 +30,7 @@ type resync struct {
 func newResync(v *volume) *resync {
 	v.endResync()
 	v.due.starts, v.due.cause, v.peer.decided = nil, "", false
-	b, now := v.dsk, v.r.now
+	b, now := v.dsk, v.r.sched.Now()
 	v.rs = &resync{v: v, disk: b, scope: b.jobScope(), total: b.bm.Count(), began: now, marks: []Mark{{now, b.bm.Count()}}}
 	v.rs.saveSoon()
 	return v.rs
@@ -41,8 +43,8 @@ func (rs *resync) isSource() bool { return rs.v.source != nil }
 type rsBlock struct {
 	sector uint64
 	size   uint32
-	span   *span  // of the target's request, in volume.peerOrder
-	kept   []bits // marked meanwhile: these bits stay
+	span   *rangelock.Lock // of the target's request, in volume.peerOrder
+	kept   []bits          // marked meanwhile: these bits stay
 
 	asked   time.Time // when the target decided to request it
 	skipped bool      // both nodes keep their copy: see undecided
@@ -53,7 +55,7 @@ func (x *rsBlock) pages() uint64 { return uint64(x.size+4095) / 4096 }
 
 // saveSoon writes the bitmap every 10 s, so that the resync need not start again from the beginning after a crash.
 func (rs *resync) saveSoon() {
-	rs.saver = rs.v.r.after(10*time.Second, rs.scope.do(func() {
+	rs.saver = rs.v.r.sched.After(10*time.Second, rs.scope.do(func() {
 		rs.disk.syncBitmap(nil)
 		rs.saveSoon()
 	}))
@@ -62,10 +64,10 @@ func (rs *resync) saveSoon() {
 // markSoon remembers the progress every 3 s.
 func (rs *resync) markSoon() {
 	v := rs.v
-	v.r.after(3*time.Second, rs.scope.do(func() {
+	v.r.sched.After(3*time.Second, rs.scope.do(func() {
 		// Without progress the last mark gets old: that is how it shows (stalled).
 		if left := rs.disk.bm.Count(); left != rs.marks[len(rs.marks)-1].Left {
-			rs.marks = append(rs.marks, Mark{v.r.now, left})
+			rs.marks = append(rs.marks, Mark{v.r.sched.Now(), left})
 		}
 		if len(rs.marks) > 8 {
 			rs.marks = rs.marks[1:]
@@ -84,8 +86,8 @@ func (v *volume) endResync() {
 	v.rs, v.source, v.target = nil, nil, nil
 	v.data.ResyncEnded()
 	rs.scope.end()
-	rs.turn.stop()
-	rs.saver.stop()
+	rs.turn.Stop()
+	rs.saver.Stop()
 	if t != nil {
 		t.dropRequests()
 	}
@@ -114,16 +116,16 @@ func (v *volume) followSync(os, ns state.State) {
 	case wire.PausedSyncS, wire.PausedSyncT:
 		if rs.pausedAt.IsZero() {
 			v.logf(Info, "Resync suspended")
-			rs.pausedAt = v.r.now
+			rs.pausedAt = v.r.sched.Now()
 		}
 	case wire.SyncSource, wire.SyncTarget:
 		if !rs.pausedAt.IsZero() {
 			v.logf(Info, "Syncer continues.")
-			rs.paused += v.r.now.Sub(rs.pausedAt)
+			rs.paused += v.r.sched.Now().Sub(rs.pausedAt)
 			rs.pausedAt = time.Time{}
 		}
 		if t := v.target; t != nil {
-			v.r.soon(t.scope.do(t.takeTurn))
+			v.r.sched.Soon(t.scope.do(t.takeTurn))
 		}
 	}
 }

@@ -88,7 +88,7 @@ func (s *syncSource) checkOf(chunk uint64) *chunkCheck {
 	}
 	if c.running[chunk] == nil {
 		c.running[chunk] = &chunkCheck{syncSource: s, chunk: chunk}
-		s.v.r.soon(s.scope.do(c.running[chunk].start))
+		s.v.r.sched.Soon(s.scope.do(c.running[chunk].start))
 	}
 	return c.running[chunk]
 }
@@ -114,7 +114,7 @@ func (x *chunkCheck) end(r ruling) {
 	}
 	delete(c.running, x.chunk)
 	for _, f := range x.waiting {
-		x.v.r.soon(func() { f(r == ruleCopy) })
+		x.v.r.sched.Soon(func() { f(r == ruleCopy) })
 	}
 	x.waiting = nil
 }

@@ -115,7 +115,7 @@ func (s *syncSource) finish() {
 
 // logDone logs how long something took, and how fast it was without pauses.
 func (v *volume) logDone(what string, began time.Time, paused time.Duration, bits uint64) {
-	total := v.r.now.Sub(began)
+	total := v.r.sched.Now().Sub(began)
 	dt := uint64((total - paused) / time.Second)
 	v.logf(Info, "%s (total %d sec; paused %d sec; %d K/sec)", what, total/time.Second, paused/time.Second, bits*4/max(1, dt))
 }

@@ -66,7 +66,7 @@ func (t *syncTarget) withdraws(x *rsBlock) bool {
 	if !t.check.disputes(x) || !t.disk.undecided.blocks.Protects(metadata.Covering(x.sector, x.size)) || x.size <= metadata.BlockSize {
 		return false
 	}
-	t.v.r.soon(t.scope.do(func() { t.postpone(x) }))
+	t.v.r.sched.Soon(t.scope.do(func() { t.postpone(x) }))
 	return true
 }
 
@@ -76,8 +76,8 @@ func (t *syncTarget) postpone(x *rsBlock) {
 		return
 	}
 	t.remove(x)
-	t.pace.Arrived(x.pages(), t.v.r.now.Sub(x.asked))
-	t.v.peerOrder.leave(x.span)
+	t.pace.Arrived(x.pages(), t.v.r.sched.Now().Sub(x.asked))
+	t.v.peerOrder.Leave(x.span)
 	t.askOn()
 	t.checkEnd()
 }
@@ -149,8 +149,8 @@ func (t *syncTarget) rule(chunk uint64, source, own *chunkReport, answer func(ru
 // end: two UpToDate disks must not differ in a write on which applications may rely.
 func (t *syncTarget) saveAndCopy(chunk, blocks uint64, source *chunksum.Copy, answer func(ruling)) {
 	r := t.v.r
-	if r.now.Before(t.check.nextSave) {
-		r.after(time.Second, t.scope.do(func() { answer(rulePostpone) }))
+	if r.sched.Now().Before(t.check.nextSave) {
+		r.sched.After(time.Second, t.scope.do(func() { answer(rulePostpone) }))
 		return
 	}
 	t.saveRuns(chunk, blocks, source, func() {
@@ -158,7 +158,7 @@ func (t *syncTarget) saveAndCopy(chunk, blocks uint64, source *chunksum.Copy, an
 		answer(ruleCopy)
 	}, func() {
 		t.v.logf(Alert, "resync: it cannot finish until the chunk at sector %d has been saved; make room in the state directory of drbdd", chunk*chunkSectors)
-		t.check.nextSave = r.now.Add(saveRetry)
+		t.check.nextSave = r.sched.Now().Add(saveRetry)
 		answer(rulePostpone)
 	})
 }

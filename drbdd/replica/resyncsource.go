@@ -202,8 +202,8 @@ func (s *syncSource) checkEnd() {
 		return
 	}
 	if r := s.v.r; r.peer.dialect.Version <= 95 {
-		s.turn.stop()
-		s.turn = r.after(sourcePatience, s.scope.do(func() {
+		s.turn.Stop()
+		s.turn = r.sched.After(sourcePatience, s.scope.do(func() {
 			if s.nothingLeft() {
 				s.finishSoon(s.finish)
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/drbdd/replica/gi"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -38,10 +39,10 @@ func (v *volume) startFullSync(c wire.ConnState) {
 
 // resyncDue is a resync that is about to begin.
 type resyncDue struct {
-	consider bool        // whether there has to be one, when the peer tells its state next
-	starts   []*start    // to the peer
-	catchUp  *timer      // looks whether a node that is Ahead can begin
-	cause    resyncCause // of the resync that this node waits for in WFBitMapS, WFBitMapT or WFSyncUUID
+	consider bool         // whether there has to be one, when the peer tells its state next
+	starts   []*start     // to the peer
+	catchUp  *sched.Timer // looks whether a node that is Ahead can begin
+	cause    resyncCause  // of the resync that this node waits for in WFBitMapS, WFBitMapT or WFSyncUUID
 
 	// From the peer:
 	uuid         uint64 // P_SYNC_UUID, which came before the consent that it is for
@@ -248,7 +249,7 @@ func (rs *resync) logStart(cause resyncCause) {
 	v.logf(Info, "Began resync as %s (will sync %d KB [%d bits set]).", as, rs.total*4, rs.total)
 	rs.logUnprotected()
 	if v.st.Paused() {
-		rs.pausedAt = v.r.now
+		rs.pausedAt = v.r.sched.Now()
 	}
 	rs.markSoon()
 }

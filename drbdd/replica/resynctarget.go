@@ -5,6 +5,7 @@ import (
 
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/internal/pace"
+	"example.org/classicha.git/drbdd/replica/internal/rangelock"
 	"example.org/classicha.git/drbdd/replica/rate"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -100,20 +101,20 @@ func (t *syncTarget) remove(x *rsBlock) {
 func (t *syncTarget) dropRequests() {
 	v := t.v
 	v.count.Pending -= len(t.blocks)
-	v.r.soon(func() {
+	v.r.sched.Soon(func() {
 		for _, x := range t.blocks {
-			v.peerOrder.leave(x.span)
+			v.peerOrder.Leave(x.span)
 		}
 	})
 }
 
 // takeTurn requests as many blocks as the speed allows, ten times a second. After a pause, followSync calls it again.
 func (t *syncTarget) takeTurn() {
-	t.turn.stop()
+	t.turn.Stop()
 	if !t.requesting() {
 		return
 	}
-	t.turn = t.v.r.after(pace.Turn, t.scope.do(t.takeTurn))
+	t.turn = t.v.r.sched.After(pace.Turn, t.scope.do(t.takeTurn))
 	t.pace.Turn(t.v.app.sectors, t.disk.al.Waiting())
 	t.askOn()
 	t.checkEnd()
@@ -196,12 +197,12 @@ func (t *syncTarget) piece(bit, pages uint64) uint32 {
 // ask requests one block, or offers its checksum.
 func (t *syncTarget) ask(sector uint64, size uint32) {
 	v := t.v
-	x := &rsBlock{sector: sector, size: size, span: reading(sector, size), asked: v.r.now}
+	x := &rsBlock{sector: sector, size: size, span: rangelock.Read(sector, size), asked: v.r.sched.Now()}
 	t.blocks = append(t.blocks, x)
 	t.pages += x.pages()
 	t.pace.Requested(x.pages())
 	v.count.Pending++
-	v.peerOrder.enter(x.span, t.scope.do(func() { t.offerSums(x, x.sector/chunkSectors) }))
+	v.peerOrder.Enter(x.span, t.scope.do(func() { t.offerSums(x, x.sector/chunkSectors) }))
 }
 
 // requestBlock sends the request for a block, or the offer of its checksum.
@@ -227,9 +228,9 @@ func (t *syncTarget) requestBlock(x *rsBlock) {
 // source's data, which will repair it.
 func (t *syncTarget) offerChecksum(x *rsBlock, req wire.BlockReq, alg string) {
 	v, r := t.v, t.v.r
-	s := reading(req.Sector, req.Size)
-	leave := func() { v.diskOrder.leave(s) }
-	v.diskOrder.enter(s, t.disk.scope().doOr(func() {
+	s := rangelock.Read(req.Sector, req.Size)
+	leave := func() { v.diskOrder.Leave(s) }
+	v.diskOrder.Enter(s, t.disk.scope().doOr(func() {
 		t.disk.submit(Disk{Op: Read, Sector: req.Sector, Size: req.Size, Digest: alg}, func(d DiskDone) {
 			r.free(d.Buf)
 			leave()
@@ -271,7 +272,7 @@ func (v *volume) writeSynced(d Disk) {
 // write writes a requested block, clears its bits and acknowledges it. The source gets an answer even if the resync ends meanwhile.
 func (t *syncTarget) write(x *rsBlock, d Disk) {
 	v, b, connection := t.v, t.disk, t.v.r.connectionScope()
-	s := writing(d.Sector, d.Size)
+	s := rangelock.Write(d.Sector, d.Size)
 	end := func(done DiskDone) {
 		v.r.free(d.Buf)
 		if connection.active() {
@@ -288,7 +289,7 @@ func (t *syncTarget) write(x *rsBlock, d Disk) {
 			t.blockOver(x, done.OK)
 		}
 		v.ackBlock(connection, cmd, wire.BlockAck{Sector: d.Sector, BlockID: wire.IDSyncer, Size: d.Size})
-		v.diskOrder.leave(s)
+		v.diskOrder.Leave(s)
 		if t.scope.active() {
 			t.askOn()
 			t.checkEnd()
@@ -302,14 +303,14 @@ func (t *syncTarget) write(x *rsBlock, d Disk) {
 		}
 	}
 	v.count.Unacked++
-	v.diskOrder.enter(s, b.scope().doOr(start, func() { end(DiskDone{}) }))
+	v.diskOrder.Enter(s, b.scope().doOr(start, func() { end(DiskDone{}) }))
 }
 
 // blockOver ends a block on the target: its bits are cleared, or it failed.
 func (t *syncTarget) blockOver(x *rsBlock, ok bool) {
 	t.remove(x)
-	t.pace.Arrived(x.pages(), t.v.r.now.Sub(x.asked))
-	defer t.v.peerOrder.leave(x.span)
+	t.pace.Arrived(x.pages(), t.v.r.sched.Now().Sub(x.asked))
+	defer t.v.peerOrder.Leave(x.span)
 	if ok {
 		t.disk.clear(x)
 		return
@@ -334,7 +335,7 @@ func (t *syncTarget) gotAnswer(cmd wire.Command, a wire.BlockAck) {
 	if cmd == wire.CmdRSCancel { // the source has gone Ahead
 		t.remove(x)
 		t.next = 0
-		t.v.peerOrder.leave(x.span)
+		t.v.peerOrder.Leave(x.span)
 		return
 	}
 	switch {

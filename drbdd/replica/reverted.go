@@ -127,7 +127,7 @@ func (v *volume) noteReverted(in *gi.Input, d gi.Decision) {
 		v.data.Reverted(true)
 		b.deriveFlags()
 		v.superSoon()
-		v.r.soon(v.outdateReverted)
+		v.r.sched.Soon(v.outdateReverted)
 	case d.OK:
 		v.data.Reverted(false)
 	}
@@ -197,7 +197,7 @@ func (b *backing) followConfirmations(os, ns state.State) {
 	case os.Role == wire.Primary && b.super.UUIDs.Bitmap != 0 && c.Own.Disk != 0:
 		copy(c.Demotions[1:], c.Demotions[:])
 		// A snapshot with memory repeats the random numbers, but not the time.
-		c.Demotions[0], c.Settled = v.r.randomUUID()^uint64(v.r.now.UnixNano()), b.super.UUIDs.Current
+		c.Demotions[0], c.Settled = v.r.randomUUID()^uint64(v.r.sched.Now().UnixNano()), b.super.UUIDs.Current
 	}
 	if peer := v.peer.confirmations; peer != nil && ns.SyncTarget() && peer.Behind(c) {
 		c.Peer = metadata.Confirmation{} // the operator has chosen the reverted disk
@@ -210,7 +210,7 @@ func (b *backing) followConfirmations(os, ns state.State) {
 		b.confirmer.splitBy = ""
 	}
 	if v.data.IsReverted() {
-		v.r.soon(v.outdateReverted)
+		v.r.sched.Soon(v.outdateReverted)
 	}
 	if os.Conn != ns.Conn || os.Role != ns.Role || os.Disk != ns.Disk || os.PDisk != ns.PDisk {
 		b.confirmer.follow()

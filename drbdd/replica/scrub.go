@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -19,7 +20,7 @@ type scrub struct {
 	scope   scope     // lasts while the disks are mirrored
 	idleAt  time.Time // since when they are mirrored without a scrub
 	savedAt time.Time
-	timer   *timer
+	timer   *sched.Timer
 
 	batch       *scrubBatch // of the leader, including the pause after it
 	revisitFrom uint64      // the first chunk that the leader's second pass has not compared
@@ -76,7 +77,7 @@ func (s *scrub) overLimit() uint64 {
 
 // resume is called when the disks have become mirrored.
 func (s *scrub) resume() {
-	s.scope, s.idleAt, s.fallback = s.b.jobScope(), s.v.r.now, scrubVerify{}
+	s.scope, s.idleAt, s.fallback = s.b.jobScope(), s.v.r.sched.Now(), scrubVerify{}
 	if s.progress.Number > 0 {
 		s.announce()
 	}
@@ -88,9 +89,9 @@ func (s *scrub) suspend() {
 	if s.scope.ended != nil {
 		s.scope.end()
 	}
-	s.timer.stop()
+	s.timer.Stop()
 	if s.interrupt(); s.progress.running() {
-		s.v.r.soon(s.save)
+		s.v.r.sched.Soon(s.save)
 	}
 }
 
@@ -105,15 +106,15 @@ func (s *scrub) interrupt() {
 func (s *scrub) announce() { s.v.sendMedia(mediaHead{Kind: mediaProgress}, s.progress) }
 
 func (s *scrub) save() {
-	s.savedAt = s.v.r.now
+	s.savedAt = s.v.r.sched.Now()
 	s.b.sums.store()
 	s.b.superSoon()
 }
 
 func (s *scrub) tickAfter(d time.Duration) {
-	s.timer.stop()
+	s.timer.Stop()
 	if r := s.v.r; mirrored(s.v.st) && (r.scrubEvery > 0 || s.progress.running()) {
-		s.timer = r.after(d, s.scope.do(s.tick))
+		s.timer = r.sched.After(d, s.scope.do(s.tick))
 	}
 }
 
@@ -121,7 +122,7 @@ func (s *scrub) tick() {
 	r := s.v.r
 	s.tickAfter(scrubTick)
 	if !s.progress.running() {
-		if s.due() && r.now.Sub(s.idleAt) >= min(r.scrubEvery, scrubSettle) {
+		if s.due() && r.sched.Now().Sub(s.idleAt) >= min(r.scrubEvery, scrubSettle) {
 			s.start()
 		}
 		return
@@ -134,7 +135,7 @@ func (s *scrub) tick() {
 			s.nextBatch()
 		}
 	}
-	if s.blocked() == "" && r.now.Sub(s.savedAt) >= scrubSaveEvery {
+	if s.blocked() == "" && r.sched.Now().Sub(s.savedAt) >= scrubSaveEvery {
 		s.save()
 	}
 }
@@ -142,12 +143,12 @@ func (s *scrub) tick() {
 // due reports whether the schedule wants a new scrub. A start far in the future comes from a wrong clock.
 func (s *scrub) due() bool {
 	r := s.v.r
-	return r.scrubEvery > 0 && (s.progress.Number == 0 || r.now.Sub(timeOf(s.progress.Since)).Abs() >= r.scrubEvery)
+	return r.scrubEvery > 0 && (s.progress.Number == 0 || r.sched.Now().Sub(timeOf(s.progress.Since)).Abs() >= r.scrubEvery)
 }
 
 func (s *scrub) start() {
 	p := s.progress
-	s.adopt(scrubProgress{Number: p.Number + 1, Since: s.v.r.now.UnixNano(), Finished: p.Finished, Last: p.Last})
+	s.adopt(scrubProgress{Number: p.Number + 1, Since: s.v.r.sched.Now().UnixNano(), Finished: p.Finished, Last: p.Last})
 	s.announce()
 }
 
@@ -158,7 +159,7 @@ func (s *scrub) end(complete bool) {
 		p.Current.Undecided, _ = s.b.countUndecided() // The second pass has corrected some of the differences.
 	}
 	if complete {
-		p.Finished, p.Last = s.v.r.now.UnixNano(), p.Current
+		p.Finished, p.Last = s.v.r.sched.Now().UnixNano(), p.Current
 	}
 	p.Ended, p.Current = true, ScrubResult{}
 	s.adopt(p)
@@ -204,7 +205,7 @@ func (s *scrub) adopt(p scrubProgress) {
 	}
 	s.interrupt()
 	s.stopVerify()
-	s.idleAt, s.repaired, s.revisitFrom = v.r.now, 0, 0
+	s.idleAt, s.repaired, s.revisitFrom = v.r.sched.Now(), 0, 0
 	s.save()
 	s.tickAfter(time.Millisecond)
 	v.r.changes++

@@ -46,7 +46,7 @@ func (s *scrub) nextBatch() {
 	if s.blocked() != "" {
 		return
 	}
-	s.batch = &scrubBatch{end: end, open: int(end - first), began: s.v.r.now, counted: counted}
+	s.batch = &scrubBatch{end: end, open: int(end - first), began: s.v.r.sched.Now(), counted: counted}
 	for chunk := first; chunk < end; chunk++ {
 		s.request(chunk, 0)
 	}
@@ -55,7 +55,7 @@ func (s *scrub) nextBatch() {
 // inBatch calls f after a delay, unless the batch has been interrupted by then.
 func (s *scrub) inBatch(delay time.Duration, f func()) {
 	if batch := s.batch; batch != nil {
-		s.v.r.after(delay, func() {
+		s.v.r.sched.After(delay, func() {
 			if s.batch == batch {
 				f()
 			}
@@ -66,7 +66,7 @@ func (s *scrub) inBatch(delay time.Duration, f func()) {
 // retry requests a chunk again. The delay grows with the time for which the batch has been waiting.
 func (s *scrub) retry(chunk uint64, repairs int) {
 	if s.batch != nil {
-		s.inBatch(min(compareRetry+s.v.r.now.Sub(s.batch.began)/4, maxScrubPause), func() { s.request(chunk, repairs) })
+		s.inBatch(min(compareRetry+s.v.r.sched.Now().Sub(s.batch.began)/4, maxScrubPause), func() { s.request(chunk, repairs) })
 	}
 }
 
@@ -83,7 +83,7 @@ func (s *scrub) chunkDone(found ScrubResult, busy bool) {
 		s.progress.Next = batch.end
 		s.progress.Current.add(batch.found)
 	}
-	took := s.v.r.now.Sub(batch.began)
+	took := s.v.r.sched.Now().Sub(batch.began)
 	pause := time.Second*(batchChunks*chunksum.ChunkSize/1024)/time.Duration(max(1, s.b.opts.MaxRate)) - took
 	if batch.busy {
 		pause = max(pause, min(took*busyFactor, maxScrubPause))

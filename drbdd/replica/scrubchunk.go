@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/replica/internal/rangelock"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 )
 
 // comparison compares one chunk. Each node keeps its applications from writing to the chunk until it has both reports,
@@ -21,8 +23,8 @@ type comparison struct {
 	head    mediaHead
 	repairs int // rounds so far, on the leader
 
-	lock        *span
-	watchdog    *timer
+	lock        *rangelock.Lock
+	watchdog    *sched.Timer
 	appSectors  uint64 // of the volume at the start
 	here, there *chunkReport
 }
@@ -61,10 +63,10 @@ func (c *comparison) begin(locked func()) bool {
 	if !mirrored(v.st) || !s.progress.running() || s.b.media.repairing(first, chunksum.Blocks) || !s.b.sums.ready(c.chunk()) {
 		return false
 	}
-	c.lock, c.appSectors = reading(sector, size), v.app.sectors
+	c.lock, c.appSectors = rangelock.Read(sector, size), v.app.sectors
 	s.comparisons = append(s.comparisons, c)
 	c.watch()
-	v.peerOrder.enter(c.lock, func() {
+	v.peerOrder.Enter(c.lock, func() {
 		if c.active() {
 			locked()
 		}
@@ -74,8 +76,8 @@ func (c *comparison) begin(locked func()) bool {
 
 func (c *comparison) watch() {
 	v := c.s.v
-	c.watchdog = v.r.after(maxWriteDelay, func() {
-		if c.lock.running && slices.ContainsFunc(v.peerOrder.list, c.lock.conflicts) {
+	c.watchdog = v.r.sched.After(maxWriteDelay, func() {
+		if v.peerOrder.Blocks(c.lock) {
 			c.cancel()
 		} else {
 			c.watch()
@@ -102,7 +104,7 @@ func (s *scrub) gotReport(id uint64, report *chunkReport) {
 		s.progress.Current.Repaired += report.Repaired
 	}
 	switch c := s.find(id); {
-	case c == nil || c.there != nil || !c.lock.running:
+	case c == nil || c.there != nil || !c.lock.Granted():
 	case s.leads():
 		c.there = report
 		c.read()
@@ -240,7 +242,7 @@ func (c *comparison) end() {
 
 func (c *comparison) release() {
 	s := c.s
-	c.watchdog.stop()
+	c.watchdog.Stop()
 	s.comparisons = slices.DeleteFunc(s.comparisons, func(other *comparison) bool { return other == c })
-	s.v.r.soon(func() { s.v.peerOrder.leave(c.lock) })
+	s.v.r.sched.Soon(func() { s.v.peerOrder.Leave(c.lock) })
 }

@@ -67,14 +67,14 @@ func (c *sumCache) serveLookups() {
 			continue
 		}
 		if !c.ready(x.chunk) {
-			r.after(time.Millisecond, c.serveLookups)
+			r.sched.After(time.Millisecond, c.serveLookups)
 			return
 		}
 		sum := c.get(x.chunk)
 		if c.usesExpired(x.chunk) {
 			sum = c.sums[x.chunk%chunksum.PageChunks]
 		}
-		r.soon(x.scope.do(func() { x.found(sum) }))
+		r.sched.Soon(x.scope.do(func() { x.found(sum) }))
 	}
 }
 

@@ -26,10 +26,10 @@ func (s *scrub) continueVerify() {
 		s.countVerify(block / chunksum.Blocks)
 		return
 	}
-	if !v.st.InSync() || r.net.VerifyAlg == "" || r.now.Before(f.retryAt) {
+	if !v.st.InSync() || r.net.VerifyAlg == "" || r.sched.Now().Before(f.retryAt) {
 		return
 	}
-	f.retryAt = r.now.Add(time.Minute)
+	f.retryAt = r.sched.Now().Add(time.Minute)
 	v.request(state.SetConn(wire.VerifyS), func(rc wire.Result) {
 		if !rc.Ok() {
 			f.refusal = "the verify could not start: " + rc.Text()

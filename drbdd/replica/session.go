@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -39,11 +40,11 @@ type session struct {
 	pingAt   time.Time       // of the oldest of them
 	pongs    []*pong         // for the pings of the peer, in order
 	received time.Time       // last packet on either socket
-	idle     *timer
-	overdue  *timer
-	watching *timer
+	idle     *sched.Timer
+	overdue  *sched.Timer
+	watching *sched.Timer
 	ko       uint32
-	leaving  *timer // we wait for the peer to close
+	leaving  *sched.Timer // we wait for the peer to close
 
 	integrity [2]string // own, peer's
 }
@@ -81,7 +82,7 @@ func (r *Resource) up(e Up) {
 		return
 	}
 	r.sessions++
-	r.peer = session{up: true, number: r.sessions, dialect: e.Dialect, resolve: e.Resolve, received: r.now, ko: r.net.KoCount}
+	r.peer = session{up: true, number: r.sessions, dialect: e.Dialect, resolve: e.Resolve, received: r.sched.Now(), ko: r.net.KoCount}
 	r.peer.epoch = &peerEpoch{}
 	r.tl.sentEpoch, r.tl.sentWrites, r.tl.open = r.tl.cur, 0, nil
 	r.tl.patience = lazyTries
@@ -206,8 +207,8 @@ func (r *Resource) dropSession() session {
 // endSession ends what belonged to the connection p. The states are set already,
 // so what is decided here sees a lost peer.
 func (r *Resource) endSession(p session) {
-	for _, t := range []*timer{p.idle, p.overdue, p.watching, p.leaving} {
-		t.stop()
+	for _, t := range []*sched.Timer{p.idle, p.overdue, p.watching, p.leaving} {
+		t.Stop()
 	}
 	clear(r.sent)
 	for _, v := range r.vols {
@@ -225,7 +226,7 @@ func (r *Resource) endSession(p session) {
 	}
 	if c := r.cw; c != nil {
 		r.cw = nil
-		c.over.stop()
+		c.over.Stop()
 		c.done(wire.CWFailedByPeer)
 	}
 	for _, v := range r.vols {
@@ -237,7 +238,7 @@ func (r *Resource) endSession(p session) {
 		v.contendAgain()
 	}
 	r.nextClusterChange()
-	r.soon(r.refence)
+	r.sched.Soon(r.refence)
 }
 
 // dial looks for the peer. What an earlier connection left on the way to a disk, or in its cache, is made stable first: the
@@ -349,7 +350,7 @@ func (r *Resource) ping(f func(ok bool)) {
 	}
 	p := &r.peer
 	if len(p.pings) == 0 {
-		p.pingAt = r.now
+		p.pingAt = r.sched.Now()
 		r.armOverdue(r.net.PingTimeout)
 	}
 	p.pings = append(p.pings, f)
@@ -360,10 +361,10 @@ func (r *Resource) ping(f func(ok bool)) {
 // life.
 func (r *Resource) armOverdue(d time.Duration) {
 	p := &r.peer
-	p.overdue.stop()
-	p.overdue = r.after(d, func() {
+	p.overdue.Stop()
+	p.overdue = r.sched.After(d, func() {
 		p := &r.peer
-		if quiet := r.now.Sub(p.received); p.received.After(p.pingAt) && quiet < r.net.PingTimeout {
+		if quiet := r.sched.Now().Sub(p.received); p.received.After(p.pingAt) && quiet < r.net.PingTimeout {
 			r.armOverdue(r.net.PingTimeout - quiet)
 			return
 		}
@@ -378,9 +379,9 @@ func (r *Resource) pingAck() {
 	}
 	f := p.pings[0]
 	p.pings = p.pings[1:]
-	p.overdue.stop()
+	p.overdue.Stop()
 	if len(p.pings) > 0 {
-		p.pingAt = r.now
+		p.pingAt = r.sched.Now()
 		r.armOverdue(r.net.PingTimeout)
 	}
 	f(true)
@@ -388,12 +389,12 @@ func (r *Resource) pingAck() {
 
 // armIdle pings a peer of which nothing was heard for ping-int.
 func (r *Resource) armIdle() {
-	d := r.net.PingInt - r.now.Sub(r.peer.received)
+	d := r.net.PingInt - r.sched.Now().Sub(r.peer.received)
 	if d <= 0 {
 		d = r.net.PingInt // a ping is on its way
 	}
-	r.peer.idle = r.after(d, func() {
-		if r.now.Sub(r.peer.received) >= r.net.PingInt && len(r.peer.pings) == 0 {
+	r.peer.idle = r.sched.After(d, func() {
+		if r.sched.Now().Sub(r.peer.received) >= r.net.PingInt && len(r.peer.pings) == 0 {
 			r.ping(nil)
 		}
 		r.armIdle()
@@ -403,20 +404,20 @@ func (r *Resource) armIdle() {
 // watch looks every now and then whether the peer leaves a write unanswered for
 // longer than ko-count times timeout (section 9.5).
 func (p *session) watch(r *Resource) {
-	if p.watching != nil && !p.watching.stopped || r.net.KoCount == 0 {
+	if p.watching.Pending() || r.net.KoCount == 0 {
 		return
 	}
-	p.watching = r.after(r.net.Timeout, func() {
+	p.watching = r.sched.After(r.net.Timeout, func() {
 		limit := r.net.Timeout * time.Duration(r.net.KoCount)
 		if r.peer.up && len(r.tl.reqs) > 0 {
 			q := r.tl.reqs[0] // the oldest
-			if r.now.Sub(q.since) > limit && !r.evict.decides() {
+			if r.sched.Now().Sub(q.since) > limit && !r.evict.decides() {
 				what := "Remote failed to finish a request within"
 				if !q.counted {
 					what = "Remote failed to answer a P_BARRIER (sent) within"
 				}
 				r.lose(wire.Timeout, fmt.Sprintf("%s %dms > ko-count (%d) * timeout (%d * 0.1s)", what,
-					r.now.Sub(q.since).Milliseconds(), r.net.KoCount, r.net.Timeout/(100*time.Millisecond)))
+					r.sched.Now().Sub(q.since).Milliseconds(), r.net.KoCount, r.net.Timeout/(100*time.Millisecond)))
 				return
 			}
 			r.peer.watch(r)
@@ -454,7 +455,7 @@ func (r *Resource) block() (unblock func()) {
 	r.peer.blocked++
 	return r.connectionScope().do(func() {
 		if r.peer.blocked--; r.peer.blocked == 0 {
-			r.soon(r.drain)
+			r.sched.Soon(r.drain)
 		}
 	})
 }

@@ -28,7 +28,7 @@ func (q *appReq) freeze() {
 	if b != nil && q.issued {
 		b.oos(q.Sector, q.Size)
 	}
-	v.r.soon(func() {
+	v.r.sched.Soon(func() {
 		if b != nil {
 			b.al.drop(q.Sector, q.Size)
 		}
@@ -56,17 +56,17 @@ func (v *volume) followFrozen(os, ns state.State) {
 		r.noDataFails = false
 	}
 	if ns.SuspNod && r.suspNod && has(ns) {
-		r.soon(func() {
+		r.sched.Soon(func() {
 			if r.suspNod {
 				r.resume(wire.SuspNod)
 			}
 		})
 	}
 	if ns.SuspFen && os.Conn > wire.Connected && ns.Conn == wire.Connected {
-		r.soon(r.peerIsBack)
+		r.sched.Soon(r.peerIsBack)
 	}
 	if ns.SuspFen && os.PDisk > wire.Outdated && ns.PDisk <= wire.Outdated {
-		r.soon(func() { // fenced: this is the only data, in all volumes
+		r.sched.Soon(func() { // fenced: this is the only data, in all volumes
 			if r.waitsForFencing() && !r.unfenced() {
 				r.resume(wire.SuspFen)
 			}
@@ -76,7 +76,7 @@ func (v *volume) followFrozen(os, ns state.State) {
 	// What is too large for the peer waits for the own disk, or for another peer.
 	better := (os.Disk == wire.Inconsistent && ns.Disk != wire.Inconsistent) || lostConnection(os, ns)
 	if len(v.app.frozen) > 0 && (known || better) {
-		r.soon(func() {
+		r.sched.Soon(func() {
 			if !r.suspended() {
 				v.thaw()
 			}

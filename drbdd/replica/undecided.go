@@ -105,7 +105,7 @@ func (b *backing) unprotect(first, n uint64) {
 	}
 	u.blocks.Unprotect(first, n)
 	u.unsaved = append(u.unsaved, Run{first, n})
-	b.v.r.soon(func() { b.syncSuper(func() { u.unsaved = u.unsaved[1:] }) })
+	b.v.r.sched.Soon(func() { b.syncSuper(func() { u.unsaved = u.unsaved[1:] }) })
 }
 
 // forget removes blocks that need no decision any more, and returns how many there were.
@@ -145,7 +145,7 @@ func (b *backing) delaysWrite(sector uint64, size uint32) bool {
 }
 
 // afterDelay calls retry when a write that delaysWrite has delayed may try again.
-func (b *backing) afterDelay(retry func()) { b.v.r.soon(func() { b.syncSuper(retry) }) }
+func (b *backing) afterDelay(retry func()) { b.v.r.sched.Soon(func() { b.syncSuper(retry) }) }
 
 // isUndecided reports whether a range has a block in which the disks are known to differ.
 func (b *backing) isUndecided(sector uint64, size uint32) bool {

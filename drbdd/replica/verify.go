@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/internal/rangelock"
+	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/replica/rate"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
@@ -32,9 +34,9 @@ type verify struct {
 
 	flying  uint64 // blocks for which this node waits: on the source for the checksum, on the target for the result
 	arrived uint64
-	locks   map[uint64]*span // ranges that are kept until the result, by sector
+	locks   map[uint64]*rangelock.Lock // ranges that are kept until the result, by sector
 	pace    *rate.Controller
-	turn    *timer
+	turn    *sched.Timer
 	over    bool
 }
 
@@ -48,7 +50,7 @@ func (r *Resource) verifyCanStopEarly() bool {
 
 // newVerify begins a verify at the given bit, on either side.
 func newVerify(v *volume, start uint64) *verify {
-	v.ov = &verify{v: v, disk: v.dsk, scope: v.dsk.jobScope(), began: v.r.now, start: start, locks: map[uint64]*span{}}
+	v.ov = &verify{v: v, disk: v.dsk, scope: v.dsk.jobScope(), began: v.r.sched.Now(), start: start, locks: map[uint64]*rangelock.Lock{}}
 	return v.ov
 }
 
@@ -62,7 +64,7 @@ func (v *volume) startVerify(pos verifyPos) {
 		o.stop = max(o.start, min((pos.stop+7)/8, o.stop))
 	}
 	o.left = o.stop - o.start
-	o.marks = []Mark{{v.r.now, o.left}}
+	o.marks = []Mark{{v.r.sched.Now(), o.left}}
 	o.pace = rate.New(b.paceOptions().Params)
 	v.logf(Info, "Starting Online Verify from sector %d", o.start*8)
 	o.takeTurn()
@@ -72,8 +74,8 @@ func (v *volume) startVerify(pos verifyPos) {
 // markSoon records the progress every 3 s.
 func (o *verify) markSoon() {
 	r := o.v.r
-	r.after(3*time.Second, o.scope.do(func() {
-		if o.marks = append(o.marks, Mark{r.now, o.left}); len(o.marks) > 8 {
+	r.sched.After(3*time.Second, o.scope.do(func() {
+		if o.marks = append(o.marks, Mark{r.sched.Now(), o.left}); len(o.marks) > 8 {
 			o.marks = o.marks[1:]
 		}
 		o.markSoon()
@@ -83,11 +85,11 @@ func (o *verify) markSoon() {
 // takeTurn asks for more, ten times a second.
 func (o *verify) takeTurn() {
 	v, r := o.v, o.v.r
-	o.turn.stop()
+	o.turn.Stop()
 	if v.st.Conn != wire.VerifyS || o.over {
 		return
 	}
-	o.turn = r.after(100*time.Millisecond, o.scope.do(o.takeTurn))
+	o.turn = r.sched.After(100*time.Millisecond, o.scope.do(o.takeTurn))
 	n, want := o.pace.Turn(o.arrived)
 	o.arrived, o.want = 0, want
 	limit := uint64(r.net.MaxBuffers / 2)
@@ -110,14 +112,14 @@ func (o *verify) takeTurn() {
 // lock keeps the application here from changing a block until both sides have read
 // it. Writes of the peer are kept back there, and arrive before its answer.
 func (o *verify) lock(sector uint64, size uint32, run func()) {
-	o.locks[sector] = reading(sector, size)
-	o.v.peerOrder.enter(o.locks[sector], run)
+	o.locks[sector] = rangelock.Read(sector, size)
+	o.v.peerOrder.Enter(o.locks[sector], run)
 }
 
 func (o *verify) unlock(sector uint64) {
 	if s := o.locks[sector]; s != nil {
 		delete(o.locks, sector)
-		o.v.peerOrder.leave(s)
+		o.v.peerOrder.Leave(s)
 	}
 }
 
@@ -153,7 +155,7 @@ func (v *volume) gotVerifyRequest(q wire.BlockReq) {
 	if v.ov == nil {
 		o := newVerify(v, q.Sector/8)
 		o.left = (v.sizing.sectors+7)/8 - o.start
-		o.marks = []Mark{{r.now, o.left}}
+		o.marks = []Mark{{r.sched.Now(), o.left}}
 		v.logf(Info, "Online Verify start sector: %d", q.Sector)
 		o.markSoon()
 	}
@@ -429,11 +431,11 @@ func (v *volume) endVerify() {
 	}
 	v.ov = nil
 	o.scope.end()
-	o.turn.stop()
+	o.turn.Stop()
 	v.count.Pending -= int(o.flying)
 	locks := o.locks
 	o.locks = nil
 	for _, sector := range sortedKeys(locks) {
-		v.peerOrder.leave(locks[sector])
+		v.peerOrder.Leave(locks[sector])
 	}
 }

@@ -58,7 +58,7 @@ func (v *volume) view() VolumeView {
 }
 
 func (v *volume) progress() *Progress {
-	now := v.r.now
+	now := v.r.sched.Now()
 	if rs := v.rs; rs != nil && v.dsk != nil && v.st.Conn >= wire.SyncSource {
 		p := &Progress{Total: rs.total, Left: v.dsk.bm.Count(), Failed: rs.failed, Started: rs.began, Paused: rs.paused, Marks: slices.Clone(rs.marks), Now: now}
 		if !rs.pausedAt.IsZero() {

@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/internal/currency"
+	"example.org/classicha.git/drbdd/replica/internal/rangelock"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -37,13 +38,13 @@ type volume struct {
 	app         appIO
 	peerIO      peerIO
 	conflicts   conflicts
-	withdrawals uint64 // of demotions: see KeepPrimary
-	demotions   uint64 // that somebody wanted: each withdraws a promotion that is under way
-	diskOrder   ranges // what touches the own disk
+	withdrawals uint64          // of demotions: see KeepPrimary
+	demotions   uint64          // that somebody wanted: each withdraws a promotion that is under way
+	diskOrder   rangelock.Queue // what touches the own disk
 	// peerOrder orders writes of the application and requests of a resync to this node,
 	// when it is Primary and the target: what the source reads for it must not be
 	// older than what is written here.
-	peerOrder ranges
+	peerOrder rangelock.Queue
 
 	due      resyncDue
 	bitmaps  bitmaps
@@ -209,7 +210,7 @@ func (v *volume) lostPeer() {
 	v.bitmaps, v.clearing.sent = bitmaps{}, nil
 	v.endResync()
 	v.endVerify()
-	v.due.catchUp.stop()
+	v.due.catchUp.Stop()
 	v.due.consider = false
 	v.sizing.pending = resizing{}
 	v.count.Unacked = 0

@@ -58,9 +58,9 @@ func connectedVolumeOf(tb testing.TB, role, peer wire.Role, sectors uint64) *vol
 func completeMeta(r *Resource, actions []Action) (others []Action) {
 	for todo := append([]Action(nil), actions...); len(todo) > 0; todo = todo[1:] {
 		if m, ok := todo[0].(Meta); ok {
-			todo = append(todo, r.Step(r.now, MetaDone{ID: m.ID, OK: true})...)
+			todo = append(todo, r.Step(r.sched.Now(), MetaDone{ID: m.ID, OK: true})...)
 		} else if d, ok := todo[0].(Disk); ok && d.Op == Flush {
-			todo = append(todo, r.Step(r.now, DiskDone{ID: d.ID, OK: true})...)
+			todo = append(todo, r.Step(r.sched.Now(), DiskDone{ID: d.ID, OK: true})...)
 		} else {
 			others = append(others, todo[0])
 		}
@@ -74,7 +74,7 @@ func primaryWriter(tb testing.TB) func() {
 	r := connectedVolume(tb, wire.Primary, wire.Secondary).r
 	r.checker = nil // as in drbdd
 	write := Request{ID: 1, Op: Write, Size: 4096, Buf: bigBuf}
-	actions := completeMeta(r, r.Step(r.now, write))
+	actions := completeMeta(r, r.Step(r.sched.Now(), write))
 	return func() {
 		var disk DiskDone
 		var ack wire.BlockAck
@@ -92,13 +92,13 @@ func primaryWriter(tb testing.TB) func() {
 			}
 		}
 		if barrier != nil {
-			r.Step(r.now, Packet{Sock: wire.MetaSocket, Cmd: wire.CmdBarrierAck, Body: wire.BarrierAck{Number: barrier.Number, SetSize: r.net.MaxEpochSize}})
+			r.Step(r.sched.Now(), Packet{Sock: wire.MetaSocket, Cmd: wire.CmdBarrierAck, Body: wire.BarrierAck{Number: barrier.Number, SetSize: r.net.MaxEpochSize}})
 		}
-		r.Step(r.now, disk)
-		if len(r.Step(r.now, Packet{Sock: wire.MetaSocket, Cmd: wire.CmdWriteAck, Body: ack})) == 0 {
+		r.Step(r.sched.Now(), disk)
+		if len(r.Step(r.sched.Now(), Packet{Sock: wire.MetaSocket, Cmd: wire.CmdWriteAck, Body: ack})) == 0 {
 			tb.Fatal("the write is not completed")
 		}
-		actions = r.Step(r.now, write)
+		actions = r.Step(r.sched.Now(), write)
 	}
 }
 
@@ -109,8 +109,8 @@ func secondaryWriter(tb testing.TB) func() {
 	r.checker = nil // as in drbdd
 	write := Packet{Sock: wire.DataSocket, Cmd: wire.CmdData, Body: wire.Data{BlockID: 1, Flags: wire.DPSendWriteAck}, Buf: bigBuf, Size: 4096}
 	return func() {
-		disk := r.Step(r.now, write)[0].(Disk)
-		if actions := r.Step(r.now, DiskDone{ID: disk.ID, OK: true}); len(actions) != 2 {
+		disk := r.Step(r.sched.Now(), write)[0].(Disk)
+		if actions := r.Step(r.sched.Now(), DiskDone{ID: disk.ID, OK: true}); len(actions) != 2 {
 			tb.Fatalf("the end of the write caused %v, want Free and an acknowledgement", actions)
 		}
 	}

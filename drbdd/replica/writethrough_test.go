@@ -18,6 +18,7 @@ type mirror struct {
 	cost               cost
 	open               int // requests that are not completed
 	written            uint64
+	later              time.Duration // The next event comes so much later than the last one.
 }
 
 func newMirror(t *testing.T) *mirror {
@@ -59,7 +60,9 @@ func (m *mirror) deliver(queue []delivery) {
 		if queue[0].to == other {
 			r, other, flushes = other, r, &m.cost.secondaryFlushes
 		}
-		for _, a := range r.Step(r.now, queue[0].ev) {
+		now := r.sched.Now().Add(m.later)
+		m.later = 0
+		for _, a := range r.Step(now, queue[0].ev) {
 			switch a := a.(type) {
 			case Disk:
 				if a.Op == Flush || a.FUA {
@@ -110,7 +113,7 @@ func TestEpochOfFUAWritesDoesNotMisleadTheSecondary(t *testing.T) {
 	m := newMirror(t)
 	m.run("W W F", warmUp)
 	m.run("U", 1)
-	m.primary.now = m.primary.now.Add(epochTime + time.Millisecond)
+	m.later = epochTime + time.Millisecond
 	m.deliver([]delivery{{m.primary, Tick{}}})
 	if got, want := m.run("W W F", 1), (cost{1, 1, 1}); got != want {
 		t.Errorf("two writes and a flush cost %+v, want %+v", got, want)
