@@ -104,8 +104,8 @@ func TestWarningIfTheMetadataLimitsTheLog(t *testing.T) {
 		slots   uint32
 		warns   bool
 	}{{8, 6433, 6433, false}, {8, 6434, 6433, true}, {128, 100000, 65534, false}} {
-		b := largeDisk(t)
-		b.super.ALStripeSize4k, b.usable, b.opts.ALExtents = c.blocks, c.extents*testExtent, metadata.ALMaxSlots
+		b := testDisk(newVolume(New(Config{Name: "r0"}, 1), 0, 0), metadata.Superblock{ALStripes: 1, ALStripeSize4k: c.blocks}, nil)
+		b.usable, b.opts.ALExtents = c.extents*testExtent, metadata.ALMaxSlots
 		if err := b.openActivityLog(); err != nil {
 			t.Fatal(err)
 		}
@@ -120,8 +120,8 @@ func TestWarningIfTheMetadataLimitsTheLog(t *testing.T) {
 }
 
 func TestWarningAllowsForTheRecordBlock(t *testing.T) {
-	b := largeDisk(t)
-	b.super.RecordTag, b.super.ALStripeSize4k, b.usable, b.opts.ALExtents = 1, 8, 5515*testExtent, metadata.ALMaxSlots
+	b := testDisk(newVolume(New(Config{Name: "r0"}, 1), 0, 0), metadata.Superblock{RecordTag: 1, ALStripes: 1, ALStripeSize4k: 8}, nil)
+	b.usable, b.opts.ALExtents = 5515*testExtent, metadata.ALMaxSlots
 	if err := b.openActivityLog(); err != nil || !strings.Contains(fmt.Sprint(b.v.r.out), "room for only 5514") {
 		t.Error(err, b.v.r.out)
 	}

@@ -41,7 +41,9 @@ func (q *appReq) flush() {
 
 // nothingToFlush reports whether no completed write of the volume can be in the cache of either disk. The local disk
 // must be usable.
-func (v *volume) nothingToFlush() bool { return !v.dsk.hasCachedWrites() && v.app.cachedOnPeer == 0 }
+func (v *volume) nothingToFlush() bool {
+	return !v.dsk.meta.HasCachedWrites() && v.app.cachedOnPeer == 0
+}
 
 // flushHere is a flush with an UpToDate local disk. Under protocol C it also waits until the peer has flushed, because
 // either node may be the only one that returns after a power cut. The two flushes run in parallel, and each is left out
@@ -71,11 +73,11 @@ func (q *appReq) flushHere() {
 			})
 		}
 	}
-	if !v.dsk.hasCachedWrites() {
+	if !v.dsk.meta.HasCachedWrites() {
 		over()
 		return
 	}
-	v.dsk.flush(func(ok bool) {
+	v.dsk.meta.Flush(func(ok bool) {
 		if !ok {
 			err = EIO
 		}

@@ -65,14 +65,12 @@ func (v *volume) recordAttach(id uint64, b *backing) {
 	if gone() {
 		return
 	}
-	if v.st.Role == wire.Primary {
-		b.super.UUIDs.Current |= 1
-	} else {
-		b.super.UUIDs.Current &^= 1
-		v.data.Expose(b.super.UUIDs.Current)
+	b.meta.SetPrimary(v.st.Role == wire.Primary)
+	if v.st.Role != wire.Primary {
+		v.data.Expose(b.meta.UUIDs().Current)
 	}
 	v.logUUIDs("attached to UUIDs")
-	b.syncSuper(func() {
+	b.meta.SyncSuper(func() {
 		if !gone() {
 			v.data.AttachPersisted()
 			r.reply(id, wire.Success)
@@ -97,8 +95,8 @@ func (v *volume) takeDisk(d Attach) (b *backing, refusal int, info []string) {
 	if last != 0 {
 		known = min(known, last)
 	}
-	if bits := metadata.Bits(known); bits != b.bm.Bits() {
-		if err := b.bm.Resize(bits, last != 0); err != nil {
+	if bits := metadata.Bits(known); bits != b.meta.Bitmap().Bits() {
+		if err := b.meta.ResizeBitmap(bits, true); err != nil {
 			return nil, errNoMemory, []string{err.Error()}
 		}
 	}
@@ -108,7 +106,7 @@ func (v *volume) takeDisk(d Attach) (b *backing, refusal int, info []string) {
 		v.logf(Info, "Writing the whole bitmap, size changed")
 		b.setAll(nil)
 	}
-	v.logf(Info, "%d KB (%d bits) marked out-of-sync by on disk bit-map.", b.bm.Count()*4, b.bm.Count())
+	v.logf(Info, "%d KB (%d bits) marked out-of-sync by on disk bit-map.", b.meta.Bitmap().Count()*4, b.meta.Bitmap().Count())
 	// The bits that were only in memory are gone with the former life of the disk,
 	// frozen or not.
 	if d.Super.Find(v.st.Role == wire.Primary, false).SetAllBits {
@@ -149,25 +147,20 @@ func (v *volume) sizeWith(d Attach) (sectors uint64, refusal int) {
 func (v *volume) newBacking(d Attach) (b *backing, err error) {
 	s := d.Super
 	b = &backing{
-		v: v, opts: d.Options, super: s, layout: d.Layout, bm: d.Bitmap, size: d.Backing, place: d.Backing, usable: d.Usable, marked: s.LaSizeSect,
+		v: v, opts: d.Options, size: d.Backing, usable: d.Usable, writeThrough: d.WriteThrough,
 		limits: announcedLimits(d), maxBio: max(4096, min(d.MaxBioSize, 1<<20)), discards: newDiscards(d), name: d.Name,
-		dirtyWrites: 1, // without disk-flushes, what a former user wrote may still be in the disk's cache only
-		led:         s.Flags.Has(metadata.PrimaryInd), recorded: s.Flags, writeThrough: d.WriteThrough,
 	}
+	b.takeMetadata(&d)
 	b.confirmer.b = b
 	b.confirmer.attaching(d.Confirmed)
 	b.loadMedia(d.Checksums)
 	v.record.attaching(d)
 	b.deriveFlags()
-	found := b.super.Find(v.st.Role == wire.Primary, v.r.suspNod)
+	derived := b.meta.Super()
+	found := derived.Find(v.st.Role == wire.Primary, v.r.suspNod)
 	v.data.DiskAttached(&s, found.CrashedPrimary)
 	if err = b.openActivityLog(); err != nil {
 		return nil, err
-	}
-	b.super.Magic, b.super.ALExtents = metadata.MagicUnclean, b.opts.ALExtents
-	b.super.Flags &^= metadata.ALDisabled
-	if b.al.off {
-		b.super.Flags |= metadata.ALDisabled
 	}
 	b.degraded = found.DegradedWait
 	b.attachPdsk = wire.DUnknown

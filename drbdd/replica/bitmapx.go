@@ -27,7 +27,7 @@ func (v *volume) sendBitmap(then func()) {
 		v.r.lose(wire.NetworkFailure, "the bitmap of an earlier handshake is still being sent; reconnecting")
 		return
 	}
-	v.bitmaps.out = &bitmapOut{s: wire.NewBitmapSender(v.r.peer.dialect, v.dsk.bm, v.r.net.UseRLE), then: then}
+	v.bitmaps.out = &bitmapOut{s: wire.NewBitmapSender(v.r.peer.dialect, v.dsk.meta.Bitmap(), v.r.net.UseRLE), then: then}
 	v.moreBitmap()
 }
 
@@ -69,9 +69,9 @@ func (v *volume) gotBitmap(p Packet) {
 		return
 	}
 	if v.bitmaps.in == nil {
-		v.bitmaps.in = wire.NewBitmapReceiver(r.peer.dialect, b.bm)
+		v.bitmaps.in = b.meta.MergePeerBitmap(r.peer.dialect)
 		// Both nodes must start the resync with the same bits, so a write that is still in flight clears none.
-		b.taint(0, b.bm.Bits())
+		b.taint(0, b.meta.Bitmap().Bits())
 	}
 	done, err := v.bitmaps.in.Packet(&wire.Packet{Cmd: p.Cmd, Volume: uint16(p.Vol), Body: p.Body, Payload: p.Payload})
 	if err != nil {
@@ -98,7 +98,7 @@ func (v *volume) gotBitmap(p Packet) {
 	// What the peer has changed must be marked here on disk before any of it is
 	// written: if this node crashes in the middle, the peer has forgotten what it
 	// sent.
-	b.syncBitmap(b.connectedScope().doThen(v.answerBitmap, r.block()))
+	b.meta.SyncBitmap(b.connectedScope().doThen(v.answerBitmap, r.block()))
 }
 
 // answerBitmap sends the target's bitmap to the source, and then waits for the resync to begin.

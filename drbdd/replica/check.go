@@ -41,7 +41,7 @@ func (c *checker) require(v *volume, ok bool, invariant, problem string) {
 	}
 	text := fmt.Sprintf("replica: invariant %s: volume %d: %s; state %s, hold %s", invariant, v.nr, problem, v.state(), v.data.FirstHold())
 	if d := c.disk(v); d != nil {
-		text += fmt.Sprintf(", flags %s in memory and %s on disk", d.backing.super.Flags, d.super.Flags)
+		text += fmt.Sprintf(", flags %s in memory and %s on disk", d.backing.meta.Flags(), d.super.Flags)
 	}
 	panic(text)
 }
@@ -96,7 +96,7 @@ func (c *checker) noteWrites(m Meta) {
 		return
 	}
 	for _, w := range m.Writes {
-		if w.Off != d.backing.layout.Super {
+		if w.Off != d.backing.meta.Layout().Super {
 			continue
 		}
 		if super, err := metadata.ParseSuperblock(w.Data); err == nil {
@@ -128,7 +128,7 @@ func (c *checker) acknowledging(q *appReq) {
 	switch {
 	case d == nil || d.backing.metaBad || d.unwritable:
 	case here && v.st.Disk == wire.UpToDate:
-		c.require(v, currency.Same(d.super.UUIDs.Current, d.backing.super.UUIDs.Current), "C3", "a request is acknowledged without the peer before the current UUID is on disk")
+		c.require(v, currency.Same(d.super.UUIDs.Current, d.backing.meta.UUIDs().Current), "C3", "a request is acknowledged without the peer before the current UUID is on disk")
 	case v.st.Disk == wire.Diskless && q.local == currency.Unused: // This is the exception rejectedDisk.
 	case there && q.disk == d.backing: // a disk that was attached later has yet to be compared
 		c.require(v, !d.super.Flags.Has(metadata.WasUpToDate), "C3", "a write is acknowledged without the local disk, whose super block says that it is up to date")
@@ -157,13 +157,13 @@ func (c *checker) checkFlags(v *volume) {
 		return
 	}
 	b := d.backing
-	have, want := b.super.Flags, v.data.Flags(v.situation())
+	have, want := b.meta.Flags(), v.data.Flags(v.situation())
 	// A promotion flag that the model allows again is set with the next change of the state. Until then the disk claims too little.
 	c.require(v, have&^want&promotionFlags == 0, "C5", "the super block has a promotion flag that the model forbids")
 	c.require(v, (have^want)&^promotionFlags == 0, "C5", "the flags of the super block do not follow from the state")
-	if len(b.meta.jobs) == 0 {
+	if b.meta.Idle() {
 		c.require(v, d.super.Flags == have, "C6", "the flags on disk are old, and no write of the super block is queued")
-		c.require(v, d.super.UUIDs.Current == b.super.UUIDs.Current, "C6", "the current UUID on disk is old, and no write of the super block is queued")
+		c.require(v, d.super.UUIDs.Current == b.meta.UUIDs().Current, "C6", "the current UUID on disk is old, and no write of the super block is queued")
 	}
 }
 

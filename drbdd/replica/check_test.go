@@ -42,7 +42,7 @@ func TestBrokenInvariantsPanic(t *testing.T) {
 		{"a request is held without a reason", "C4", func(v *volume) { v.held.requests = []*appReq{write(v, currency.Written, currency.Failed)} }},
 		{"a hold waits for a write that was never started", "C4", func(v *volume) { v.data.Hold(currency.NewUUIDNotOnDisk) }},
 		{"a fact is recorded without deriving the flags", "C5", func(v *volume) { v.data.Detaching(true) }},
-		{"PeerOutdated is set beside an UpToDate peer", "C5", func(v *volume) { v.dsk.super.Flags |= metadata.PeerOutdated }},
+		{"PeerOutdated is set beside an UpToDate peer", "C5", func(v *volume) { v.dsk.meta.SetFlags(v.dsk.meta.Flags() | metadata.PeerOutdated) }},
 		{"the flags are derived but not written", "C6", func(v *volume) {
 			v.data.Detaching(true)
 			v.dsk.deriveFlags()

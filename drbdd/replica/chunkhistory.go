@@ -59,7 +59,7 @@ func (c *sumCache) resynced(sector uint64, size uint32) {
 // if it had started no new generation, and was replicating synchronously, its peer has seen every acknowledged write.
 // The peer's checksums then speak for this disk too, apart from the writes that were in flight.
 func (c *sumCache) noteCrash(wasSynchronous bool) {
-	v, super := c.b.v, &c.b.super
+	v, super := c.b.v, c.b.meta.Super()
 	switch {
 	case super.UUIDs.Bitmap != 0:
 	case !super.Find(false, false).CrashedPrimary: // A Secondary can have a write that its Primary lost in a crash.
@@ -91,7 +91,7 @@ func (r *Resource) peerSeesAllWrites() bool {
 func (r *Resource) saveProtocol() {
 	for _, v := range r.vols {
 		if b := v.dsk; !b.gone() && b.scrub.progress.Number > 0 {
-			b.syncSuper(nil)
+			b.meta.SyncSuper(nil)
 		}
 	}
 }
@@ -130,5 +130,5 @@ func (v *volume) noteHandshake(d gi.Decision) {
 // invalidatedTarget reports whether a resync that begins replaces a disk that was invalidated, however that was done.
 // The nodes have merged their bitmaps by then, so both get the same answer.
 func (b *backing) invalidatedTarget(target wire.DiskState) bool {
-	return target == wire.Inconsistent && b.bm.Count() == b.bm.Bits()
+	return target == wire.Inconsistent && b.meta.Bitmap().Count() == b.meta.Bitmap().Bits()
 }

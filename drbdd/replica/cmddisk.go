@@ -64,15 +64,15 @@ func (v *volume) detachThen(force bool, reply func(wire.Result)) {
 	}
 	// The out-of-sync bits are persisted first. So is that the disk is outdated, if the peer will continue without it.
 	persisted := disk.doOr(func() {
-		if !v.st.PeerServes() || !b.super.Flags.Has(metadata.WasUpToDate) {
+		if !v.st.PeerServes() || !b.meta.Flags().Has(metadata.WasUpToDate) {
 			ask()
 			return
 		}
 		v.data.Detaching(true)
 		b.deriveFlags()
-		b.syncSuper(disk.doOr(ask, ended))
+		b.meta.SyncSuper(disk.doOr(ask, ended))
 	}, ended)
-	v.r.afterLastRound([]*volume{v}, disk.doOr(func() { b.syncBitmap(persisted) }, ended))
+	v.r.afterLastRound([]*volume{v}, disk.doOr(func() { b.meta.SyncBitmap(persisted) }, ended))
 }
 
 // diskOptions replaces the options of the disk; size and al-extents are not
@@ -92,7 +92,7 @@ func (v *volume) diskOptions(id uint64, o DiskOptions) {
 	if o.MDFlushes && !b.opts.MDFlushes {
 		// The FUA of later transactions would leave the earlier ones in the cache.
 		b.opts.MDFlushes = true
-		b.syncSuper(nil)
+		b.meta.SyncSuper(nil)
 	}
 	b.opts = o
 	v.eviction.trust()
@@ -123,7 +123,7 @@ func (z *sizing) resize(id uint64, d Resize) {
 		r.failed(id, errNeedAPV93)
 		return
 	}
-	l := size.Limits{Own: d.Usable, Peer: v.peer.size, Last: b.super.LaSizeSect, User: d.Size}
+	l := size.Limits{Own: d.Usable, Peer: v.peer.size, Last: b.meta.AgreedSize(), User: d.Size}
 	if d.AssumePeer && v.st.Conn < wire.Connected {
 		l = l.Forced()
 	}
@@ -139,10 +139,9 @@ func (z *sizing) resize(id uint64, d Resize) {
 		r.failed(id, errResyncRunning) // it has to come first
 		return
 	}
-	b.size, b.usable, b.grown = d.Backing, d.Usable, nil
-	if b.layout != d.Layout {
-		b.grown = &d.Layout
-	}
+	b.size, b.usable = d.Backing, d.Usable
+	b.meta.DropPlannedMove()
+	b.meta.PlanMove(d.Layout)
 	b.opts.Size = d.Size
 	sessions := r.sessions
 	apply := b.scope().doOr(func() {
@@ -168,16 +167,16 @@ func (z *sizing) resize(id uint64, d Resize) {
 			}
 			z.sendAs(flags, csize)
 		}
-		b.syncSuper(func() { r.reply(id, wire.Success) })
+		b.meta.SyncSuper(func() { r.reply(id, wire.Success) })
 	}, func() { r.failed(id, errMetaIO) })
-	if b.layout == d.Layout {
+	if b.meta.Layout() == d.Layout {
 		apply()
 		return
 	}
 	if sectors < z.sectors {
 		z.take(sectors, false) // the metadata may move to where data was
 	}
-	b.moveMeta(d.Layout, d.Backing, apply)
+	b.meta.Move(d.Layout, d.Backing, apply)
 }
 
 // resizeWhenMet lets a resize wait for the end of the handshake: the peer reckons with the size that it was told at its beginning.

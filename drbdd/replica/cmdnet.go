@@ -131,10 +131,10 @@ func (r *Resource) outdated(f func()) {
 	}
 	for _, v := range r.vols {
 		v.data.Disconnecting(true)
-		if b := v.dsk; !b.gone() && b.super.Flags.Has(metadata.WasUpToDate) {
+		if b := v.dsk; !b.gone() && b.meta.Flags().Has(metadata.WasUpToDate) {
 			wait++
 			b.deriveFlags()
-			b.syncSuper(over)
+			b.meta.SyncSuper(over)
 		}
 	}
 	over()
@@ -145,7 +145,7 @@ func (r *Resource) restoreFlags() {
 	for _, v := range r.vols {
 		if b := v.dsk; !b.gone() {
 			b.deriveFlags()
-			v.superSoon()
+			v.dsk.meta.SyncSuperSoon()
 		}
 	}
 }

@@ -188,9 +188,8 @@ func (p *promotion) promoted() {
 		p.done(wire.Success)
 		return
 	}
-	u := &b.super.UUIDs
 	// Until a resync has begun its target gets no writes, and between disks of one generation nothing tells who has them.
-	unmirrored := v.st.Conn == wire.WFBitMapS && u.Bitmap == 0
+	unmirrored := v.st.Conn == wire.WFBitMapS && b.meta.UUIDs().Bitmap == 0
 	diverges := p.forced || unmirrored
 	switch alone := v.st.Conn < wire.Connected || v.st.PDisk <= wire.Failed; {
 	case p.forced && p.began != v.data.Generations() && v.st.Conn < wire.Connected:
@@ -200,8 +199,8 @@ func (p *promotion) promoted() {
 	case v.st.Conn < wire.Connected:
 		v.replaceCurrent()
 	}
-	u.Current |= 1
-	v.data.Expose(u.Current)
+	b.meta.SetPrimary(true)
+	v.data.Expose(b.meta.UUIDs().Current)
 	if v.st.Disk < wire.UpToDate && v.peer.uuids != nil {
 		v.data.Expose(v.peer.uuids.Current) // a sync target, or a node that attaches, shows its peer's data, and has to find that again
 	}
@@ -212,7 +211,7 @@ func (p *promotion) promoted() {
 	if !p.forced && !r.peer.dialect.Nine { // which would have to be left, and fenced
 		v.syncMarked()
 	}
-	b.syncSuper(func() { p.done(wire.Success) })
+	b.meta.SyncSuper(func() { p.done(wire.Success) })
 }
 
 // demote makes the node Secondary. What it wrote is on both disks for good, and
@@ -272,9 +271,9 @@ func (v *volume) demoteFor(waits bool, done func(wire.Result)) {
 			done(wire.Success)
 			return
 		}
-		b.super.UUIDs.Current &^= 1
+		b.meta.SetPrimary(false)
 		v.sendState()
-		b.syncSuper(func() { done(wire.Success) })
+		b.meta.SyncSuper(func() { done(wire.Success) })
 	}
 	r.tl.next()
 	r.tl.whenPromised(func(bool) {
@@ -283,7 +282,7 @@ func (v *volume) demoteFor(waits bool, done func(wire.Result)) {
 			finish()
 			return
 		}
-		b.syncBitmap(finish)
+		b.meta.SyncBitmap(finish)
 	})
 }
 
@@ -303,7 +302,7 @@ func (v *volume) outdate(id uint64) {
 	if v.target != nil && v.target.finishes {
 		// Who hears that the disk is inconsistent goes on alone, and the resync needs nobody any more to make it good.
 		v.r.lose(wire.NetworkFailure, "the disk was outdated at the end of a resync; reconnecting")
-		v.dsk.syncSuper(func() { v.outdate(id) })
+		v.dsk.meta.SyncSuper(func() { v.outdate(id) })
 		return
 	}
 	if v.dsk.gone() {
@@ -383,7 +382,9 @@ func (b *backing) invalidated(id uint64, rc wire.Result) {
 	}
 	b.forgetAll()
 	if b.v.st.Disk == wire.Inconsistent {
-		b.super.Confirmations.Invalidate(b.super.UUIDs.Current)
+		record := b.meta.Confirmations()
+		record.Invalidate(b.meta.UUIDs().Current)
+		b.meta.SetConfirmations(record)
 	}
 	b.setAll(func() { b.v.r.reply(id, rc) })
 }
@@ -434,32 +435,36 @@ func (v *volume) newCurrentCmd(id uint64, clear bool) {
 		return
 	}
 	skip := false
-	if v.st.Conn == wire.Connected && r.peer.dialect.Version >= 90 && b.super.UUIDs.Current&^1 == 4 && clear {
+	if v.st.Conn == wire.Connected && r.peer.dialect.Version >= 90 && b.meta.UUIDs().Current&^1 == 4 && clear {
 		v.logf(Info, "Preparing to skip initial sync")
 		skip = true
 	} else if v.st.Conn != wire.StandAlone {
 		r.failed(id, errNotStandAlone)
 		return
 	}
-	b.super.UUIDs.SetBitmap(0)
+	own := b.meta.UUIDs()
+	own.SetBitmap(0)
+	b.meta.SetUUIDs(own)
 	v.newCurrent()
 	if !clear {
-		b.syncSuper(func() { r.reply(id, wire.Success) })
+		b.meta.SyncSuper(func() { r.reply(id, wire.Success) })
 		return
 	}
-	b.bm.ClearAll()
-	b.super.Confirmations = metadata.Confirmations{} // without its bits, the disk would seem to have no writes of its own
+	b.meta.ClearAll()
+	b.meta.SetConfirmations(metadata.Confirmations{}) // without its bits, the disk would seem to have no writes of its own
 	b.forgetAll()
-	b.syncBitmap(nil)
+	b.meta.SyncBitmap(nil)
 	if skip {
 		v.sendUUIDs(wire.UUIDSkipInitialSync)
-		b.super.UUIDs.SetBitmap(0)
-		b.super.UUIDs.History0 = 0
+		own = b.meta.UUIDs()
+		own.SetBitmap(0)
+		own.History0 = 0
+		b.meta.SetUUIDs(own)
 		if v.peer.uuids != nil { // the peer takes them over, and does not say so
-			v.setPeerUUIDs(b.super.UUIDs)
+			v.setPeerUUIDs(b.meta.UUIDs())
 		}
 		v.logUUIDs("cleared bitmap UUID")
 		v.apply(state.Join(state.SetDisk(wire.UpToDate), state.SetPDisk(wire.UpToDate)), true)
 	}
-	b.syncSuper(func() { r.reply(id, wire.Success) })
+	b.meta.SyncSuper(func() { r.reply(id, wire.Success) })
 }

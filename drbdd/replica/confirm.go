@@ -96,7 +96,8 @@ func (c *confirmer) advance(kind wire.ConfirmKind) {
 		return
 	}
 	b, v := c.b, c.b.v
-	own, peer := &b.super.Confirmations.Own, v.peer.confirmations
+	next := b.meta.Confirmations()
+	own, peer := &next.Own, v.peer.confirmations
 	if own.Disk != 0 && own.Disk == peer.Own.Disk && (v.st.SyncSource() || !v.st.SyncTarget() && !v.r.peer.resolve) {
 		return // Of two clones, one keeps the number, so that the image is recognized if it is used again. The other begins.
 	}
@@ -106,10 +107,11 @@ func (c *confirmer) advance(kind wire.ConfirmKind) {
 	// With the time in it, a reverted disk cannot count up to the same number again. It is the time of the peer's last
 	// message, because a node that resumes from a snapshot with memory can get here with its clock set forward.
 	own.Counter = max(own.Counter+1, peer.Peer.Counter+1, c.heardAt)
+	b.meta.SetConfirmations(next)
 	c.advanced = true
 	persisted := *own
-	b.syncSuper(b.connectedScope().do(func() {
-		record := b.super.Confirmations
+	b.meta.SyncSuper(b.connectedScope().do(func() {
+		record := b.meta.Confirmations()
 		record.Own = persisted
 		v.sendConfirm(kind, &record)
 		v.recordConfirmation(persisted)
@@ -128,7 +130,7 @@ func (c *confirmer) announce() {
 	if c.advanced {
 		kind = wire.ConfirmContinued
 	}
-	c.b.v.sendConfirm(kind, &c.b.super.Confirmations)
+	c.b.v.sendConfirm(kind, new(c.b.meta.Confirmations()))
 }
 
 func (v *volume) sendConfirm(kind wire.ConfirmKind, record *metadata.Confirmations) {
@@ -160,7 +162,9 @@ func (v *volume) gotConfirm(payload []byte) {
 func (c *confirmer) confirmed(kind wire.ConfirmKind, record *metadata.Confirmations) {
 	b, v := c.b, c.b.v
 	v.peer.confirmations, v.peer.disputed = record, false // after a dispute, only the target begins a round
-	b.super.Confirmations.Peer = record.Own
+	next := b.meta.Confirmations()
+	next.Peer = record.Own
+	b.meta.SetConfirmations(next)
 	c.recent, c.earlier = c.earlier[:0], c.recent
 	switch kind {
 	case wire.ConfirmRequest:
@@ -170,10 +174,10 @@ func (c *confirmer) confirmed(kind wire.ConfirmKind, record *metadata.Confirmati
 		c.advance(wire.ConfirmLastReply)
 	case wire.ConfirmLastReply:
 		c.earlier = c.earlier[:0]
-		b.syncSuper(c.waiting)
+		b.meta.SyncSuper(c.waiting)
 	case wire.ConfirmReply:
 		if c.next == nil || !c.unconfirmed() { // otherwise the next round persists it
-			b.syncSuper(nil)
+			b.meta.SyncSuper(nil)
 		}
 	}
 }
@@ -212,7 +216,7 @@ func (c *confirmer) markUnconfirmed(conn wire.ConnState) {
 	}
 	for _, x := range slices.Concat(c.earlier, c.recent) {
 		const piece = 1 << 18 // its size in bytes fits 32 bits
-		for first, end := x.First, min(x.First+x.N, b.bm.Bits()); first < end; first += piece {
+		for first, end := x.First, min(x.First+x.N, b.meta.Bitmap().Bits()); first < end; first += piece {
 			b.oos(v.blockRange(first, min(piece, end-first)))
 		}
 	}

@@ -24,7 +24,7 @@ func (v *volume) congestion() {
 	switch {
 	case r.net.CongFill > 0 && r.tl.sectors >= r.net.CongFill:
 		what = "fill"
-	case uint32(b.al.Held()) >= r.net.CongExtents:
+	case uint32(b.meta.Log().Held()) >= r.net.CongExtents:
 		what = "extents"
 	default:
 		return

@@ -14,8 +14,8 @@ import (
 func (v *volume) situation() currency.Volume {
 	s := currency.Volume{State: v.state(), PeerUUIDs: v.peer.uuids, PeerReported: v.peer.said.Disk, TwoPrimaries: v.r.twoPrimaries()}
 	if b := v.dsk; b != nil {
-		s.HasDisk, s.OutOfSync, s.AttachDisk = !b.failed, b.bm.Count() > 0, b.attachDisk
-		s.Flags, s.UUIDs = b.super.Flags, b.super.UUIDs
+		s.HasDisk, s.OutOfSync, s.AttachDisk = !b.failed, b.meta.Bitmap().Count() > 0, b.attachDisk
+		s.Flags, s.UUIDs = b.meta.Flags(), b.meta.UUIDs()
 	}
 	return s
 }
@@ -25,9 +25,9 @@ func (v *volume) situation() currency.Volume {
 // and wait for the super block before the peer can act on that fact.
 func (b *backing) deriveFlags() (changed bool) {
 	s := b.v.situation()
-	s.Flags = b.super.Flags // the disk may not be that of the volume yet
-	b.super.Flags = b.v.data.Flags(s)
-	return b.super.Flags != s.Flags
+	s.Flags = b.meta.Flags() // the disk may not be that of the volume yet
+	b.meta.SetFlags(b.v.data.Flags(s))
+	return b.meta.Flags() != s.Flags
 }
 
 // persistState writes the flags that follow from a new state.
@@ -40,12 +40,12 @@ func (b *backing) persistState() {
 	if !b.deriveFlags() {
 		return
 	}
-	startsLog := b.super.Flags.Has(metadata.PrimaryInd) && !b.recorded.Has(metadata.PrimaryInd)
+	startsLog := b.meta.Flags().Has(metadata.PrimaryInd) && !b.meta.WrittenFlags().Has(metadata.PrimaryInd)
 	if startsLog && v.st.Role != wire.Primary && v.r.peer.up {
 		// From now on this node's activity log covers the peer's writes. They wait until a restart would apply that log.
-		b.syncSuper(v.r.block())
+		b.meta.SyncSuper(v.r.block())
 	} else {
-		v.superSoon()
+		v.dsk.meta.SyncSuperSoon()
 	}
 }
 

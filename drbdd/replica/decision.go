@@ -113,20 +113,20 @@ func (v *volume) startDecided(id uint64, keepLocal bool) {
 		v.apply(state.Join(state.SetConn(wire.WFBitMapT), state.SetDisk(wire.Inconsistent)), true)
 		v.sendState()
 	}
-	b.syncSuper(nil)
-	b.syncBitmap(func() { b.syncSuper(func() { v.r.reply(id, wire.Success) }) })
+	b.meta.SyncSuper(nil)
+	b.meta.SyncBitmap(func() { b.meta.SyncSuper(func() { v.r.reply(id, wire.Success) }) })
 }
 
 // release hands the undecided blocks to the resync that is about to start.
 func (v *volume) release(fromHere bool, why string) {
 	b, n := v.dsk, uint64(0)
 	for _, d := range b.undecided.blocks.Runs() {
-		b.bm.Set(d.First, d.N)
+		b.meta.MarkFound(d.First, d.N)
 		b.taint(d.First, d.N)
 		b.sums.forget(d.First*8, d.N*8) // the operator's choice overrides a checksum
 		n += d.N
 	}
-	b.unprotect(0, b.bm.Bits())
+	b.unprotect(0, b.meta.Bitmap().Bits())
 	if n > 0 {
 		v.logf(Warn, "Copying %d KiB that verify found to differ %s: %s", n*4, direction(fromHere), why)
 	}

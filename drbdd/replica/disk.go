@@ -3,8 +3,8 @@ package replica
 import (
 	"time"
 
-	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/internal/currency"
+	"example.org/classicha.git/drbdd/replica/internal/metastore"
 	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
@@ -12,23 +12,16 @@ import (
 
 // backing is an attached disk.
 type backing struct {
-	v       *volume
-	opts    DiskOptions
-	super   metadata.Superblock
-	layout  metadata.Layout
-	bm      *metadata.Bitmap
-	al      activityLog
-	meta    metaQueue
-	size    uint64 // sectors of the backing device
-	place   uint64 // sectors that it had when the metadata was put where it is
-	usable  uint64 // sectors that could be mirrored
-	marked  uint64 // of the device, sectors for which the bitmap on disk counts
-	sizings int    // changes of the device's size
-	sized   int    // sizings, when the size was recorded last
-	limits  wire.QueueLimits
-	maxBio  uint32
-	name    string
-	grace   *sched.Timer // not nil once disk-timeout or detach --force has given the disk up: see hang.go
+	v      *volume
+	opts   DiskOptions
+	meta   *metastore.Store
+	metaIO metaDevice
+	size   uint64 // sectors of the backing device
+	usable uint64 // sectors that could be mirrored
+	limits wire.QueueLimits
+	maxBio uint32
+	name   string
+	grace  *sched.Timer // not nil once disk-timeout or detach --force has given the disk up: see hang.go
 
 	discards discards
 	unwanted bool // a command is detaching it, so it is not readmitted
@@ -41,26 +34,16 @@ type backing struct {
 	sums      sumCache
 	confirmer confirmer
 
-	grown   *metadata.Layout // where the metadata belongs on the disk that has grown
-	shrunk  *Capacity        // what is left of the disk: its metadata may be cut off
-	moving  bool             // bitmap and log are not at the new place yet
-	pending int              // Disk and Meta actions under way
-	failed  bool             // no I/O is begun any more
-	ioError bool             // the data could not be read or written
-	metaBad bool             // metadata cannot be written
-	// dirtyWrites counts completed writes, stableWrites those of them that a flush
-	// covered.
-	dirtyWrites, stableWrites uint64
-	settling                  bool        // the peer is not looked for before a flush is over
-	early                     *earlyFlush // under way
-	superDirty                bool
-	recorded                  metadata.Flags // as written last
-	replaced                  metadata.Flags // The disk may still have these instead, because that write has not ended.
-	led                       bool           // PRIMARY_IND is stable
-	logged                    uint64         // marks made while the activity log counted
-	degraded                  bool           // at attach: was a Primary without its peer
-	attachDisk, attachPdsk    wire.DiskState
-	drained                   []func() // when nothing is under way
+	shrunk  *Capacity // what is left of the disk: its metadata may be cut off
+	pending int       // Disk and Meta actions under way
+	failed  bool      // no I/O is begun any more
+	ioError bool      // the data could not be read or written
+	metaBad bool      // metadata cannot be written
+
+	settling               bool // the peer is not looked for before a flush is over
+	degraded               bool // at attach: was a Primary without its peer
+	attachDisk, attachPdsk wire.DiskState
+	drained                []func() // when nothing is under way
 }
 
 // gone tells that the disk takes no I/O any more.
@@ -120,7 +103,7 @@ func (io *diskIO) ended(done DiskDone) {
 			v.count.WrittenKiB += uint64(io.size) / 1024
 		}
 		if !io.fua || !done.OK { // of a failed write a part may be in the cache
-			b.dirtyWrites++
+			b.meta.NoteCachedWrite()
 		}
 	}
 	v.r.evict.local.Completed(io.size)
@@ -212,11 +195,11 @@ func (v *volume) discardDisk(b *backing) {
 	if b.ioError && b.opts.OnIOError == CallLocalIOError {
 		r.helper("local-io-error", v.nr, nil)
 	}
-	v.data.DiskFailed(v.situation(), b.recorded|b.replaced, !b.metaBad)
+	v.data.DiskFailed(v.situation(), b.meta.PossibleFlags(), !b.metaBad)
 	v.held.untilPeerHasNewUUID()
-	b.dropJobs()
+	b.meta.CancelJobs()
 	r.sched.Soon(func() {
-		b.al.Abandon()
+		b.meta.CancelHolds()
 		b.whenIdle(func() { v.leaveFailed(b) })
 	})
 }
@@ -237,8 +220,7 @@ func (v *volume) leaveFailed(b *backing) {
 		return
 	}
 	b.deriveFlags()
-	b.super.Flags |= b.recorded & metadata.PrimaryInd // the marks that replace the activity log were not written
-	b.writeMeta(b.superWrite())
+	b.meta.WriteLastSuper()
 	if b.grace != nil {
 		b.startGrace()
 	}
@@ -254,7 +236,7 @@ func (v *volume) closeDisk() {
 	b.failed = true
 	b.grace.Stop()
 	b.sums.known = nil
-	b.taint(0, b.bm.Bits()) // what is acknowledged late says nothing of the marks of the next disk
+	b.taint(0, b.meta.Bitmap().Bits()) // what is acknowledged late says nothing of the marks of the next disk
 	v.dsk = nil
 	v.data.DiskClosed()
 	v.rs, v.source, v.target, v.ov = nil, nil, nil, nil

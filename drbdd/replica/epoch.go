@@ -89,7 +89,7 @@ func (r *Resource) closeIdleEpoch() {
 // peer may free.
 func (r *Resource) extentsWanted() bool {
 	for _, v := range r.vols {
-		if b := v.dsk; b != nil && b.al.Starving() {
+		if b := v.dsk; b != nil && b.meta.Log().Starving() {
 			return true
 		}
 	}

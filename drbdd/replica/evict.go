@@ -98,8 +98,8 @@ func (e *eviction) localWait() (longest time.Duration) {
 			continue
 		}
 		var wait time.Duration
-		if b.meta.writing != 0 {
-			wait = r.sched.Now().Sub(b.meta.since)
+		if b.metaIO.writing != 0 {
+			wait = r.sched.Now().Sub(b.metaIO.since)
 		}
 		for _, id := range sortedKeys(r.disks) {
 			if io := r.disks[id]; io.b == b {
@@ -221,7 +221,7 @@ func (e *eviction) judgeDisk() {
 	due := e.local.Waiting() && e.local.Delay() >= v.eviction.backoff.Limit(e.localLimit())
 	if v.upToDate() {
 		e.probePeer(v)
-		due = due && v.dsk.bm.Count() == 0 && e.peer.Outruns(&e.local, e.r.sched.Now())
+		due = due && v.dsk.meta.Bitmap().Count() == 0 && e.peer.Outruns(&e.local, e.r.sched.Now())
 	}
 	if due {
 		e.evictDisk(v)
@@ -267,8 +267,8 @@ func (e *eviction) probeDisks() {
 			continue
 		}
 		e.diskProbes++
-		v.dsk.syncSuper(ended)
-		if v.dsk.layout.Index != metadata.Internal && inside(v, 0, probeSize) {
+		v.dsk.meta.SyncSuper(ended)
+		if v.dsk.meta.Layout().Index != metadata.Internal && inside(v, 0, probeSize) {
 			e.diskProbes++
 			v.dsk.submit(Disk{Op: Read, Size: probeSize}, func(d DiskDone) {
 				r.free(d.Buf)
@@ -322,7 +322,7 @@ func (b *backing) noteFault(what string) {
 // readmitLater is called when the disk is closed.
 func (v *volume) readmitLater(b *backing) {
 	if d := &v.eviction; v.r.evict.limit > 0 && d.fault != "" {
-		d.unflushed = b.hasCachedWrites()
+		d.unflushed = b.meta.HasCachedWrites()
 		pause := d.backoff.Evicted()
 		if v.awaitsLastCopy() {
 			pause = lastCopyPause

@@ -99,7 +99,7 @@ func (f *failureRecord) follow(was wire.DiskState) {
 	switch {
 	case v.st.Disk > wire.Failed:
 	case was > wire.Negotiating:
-		if v.st.PeerServes() || f.standby && !v.dsk.unwanted || !v.dsk.super.Flags.Has(metadata.WasUpToDate) {
+		if v.st.PeerServes() || f.standby && !v.dsk.unwanted || !v.dsk.meta.Flags().Has(metadata.WasUpToDate) {
 			f.begin()
 		}
 	case v.st.PeerServes() && u != nil:
@@ -172,7 +172,7 @@ func (f *failureRecord) confirmOutdate(id uint64, rc wire.Result) {
 	if b.gone() || !rc.Ok() && f.outdated() {
 		conclude()
 	} else {
-		b.syncSuper(conclude)
+		b.meta.SyncSuper(conclude)
 	}
 }
 

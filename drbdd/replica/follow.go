@@ -114,7 +114,7 @@ func (v *volume) followDisk(os, ns state.State) {
 		if b != nil {
 			// Some ways to this state do not wait for what is under way.
 			b.failed = true
-			b.dropJobs()
+			b.meta.CancelJobs()
 			b.whenIdle(func() {
 				if v.dsk == b {
 					v.closeDisk()
@@ -134,20 +134,6 @@ func (v *volume) followDisk(os, ns state.State) {
 			v.sendState()
 		}
 	}
-}
-
-// superSoon writes the super block after the present event.
-func (v *volume) superSoon() {
-	b := v.dsk
-	if b.superDirty {
-		return
-	}
-	b.superDirty = true
-	v.r.sched.Soon(b.scope().do(func() {
-		if b.superDirty {
-			b.syncSuper(nil)
-		}
-	}))
 }
 
 // followFencing calls for the peer's fencing when a Primary loses it (section 15).

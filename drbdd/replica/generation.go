@@ -24,7 +24,7 @@ func (v *volume) nextGeneration() {
 		return
 	}
 	// The Primary relies on it: see heldAcks.untilPeerHasNewUUID.
-	v.dsk.syncSuper(v.dsk.connectedScope().do(func() { v.sendUUIDs(0) }))
+	v.dsk.meta.SyncSuper(v.dsk.connectedScope().do(func() { v.sendUUIDs(0) }))
 }
 
 // newCurrent begins a new generation of the data, and holds back what relies on
@@ -35,9 +35,11 @@ func (v *volume) newCurrent() {
 	if b.gone() {
 		return
 	}
-	if v.data.Rotate(&b.super.UUIDs, v.r.randomUUID(), v.st.Role == wire.Primary) {
+	own := b.meta.UUIDs()
+	if v.data.Rotate(&own, v.r.randomUUID(), v.st.Role == wire.Primary) {
 		v.logf(Warn, "bm UUID was already set")
 	}
+	b.meta.SetUUIDs(own)
 	v.persistCurrent()
 }
 
@@ -45,14 +47,16 @@ func (v *volume) newCurrent() {
 // the middle of a resync or without a disk, finds by the identifier that others have written since. The bitmap
 // keeps its base, which is what the peer's disk has.
 func (v *volume) replaceCurrent() {
-	gi.ReplaceCurrent(&v.dsk.super.UUIDs, v.r.randomUUID(), v.st.Role == wire.Primary)
+	own := v.dsk.meta.UUIDs()
+	gi.ReplaceCurrent(&own, v.r.randomUUID(), v.st.Role == wire.Primary)
+	v.dsk.meta.SetUUIDs(own)
 	v.persistCurrent()
 }
 
 // persistCurrent writes the new current UUID to the super block, and holds the acknowledgements that rely on it until then.
 func (v *volume) persistCurrent() {
 	b := v.dsk
-	current := b.super.UUIDs.Current
+	current := b.meta.UUIDs().Current
 	b.deriveFlags()
 	v.data.GenerationBegan(current, v.seen())
 	v.logUUIDs("new current UUID")
@@ -65,7 +69,7 @@ func (v *volume) persistCurrent() {
 			v.r.changed()
 		}
 	})
-	b.syncSuper(func() {
+	b.meta.SyncSuper(func() {
 		unblock()
 		persisted()
 		v.held.release(currency.NewUUIDNotOnDisk)
@@ -84,17 +88,17 @@ func (v *volume) setPeerUUIDs(u metadata.UUIDs) {
 }
 
 func (v *volume) logUUIDs(what string) {
-	u := v.dsk.super.UUIDs
+	u := v.dsk.meta.UUIDs()
 	v.logf(Info, "%s %016X:%016X:%016X:%016X", what, u.Current, u.Bitmap, u.History0, u.History1)
 }
 
 // reconnectAsSource starts a generation and drops the connection, so that every kind of peer takes this node for the source.
 func (v *volume) reconnectAsSource(why string) {
 	b := v.dsk
-	old := b.super.UUIDs.Current
+	old := b.meta.UUIDs().Current
 	v.newCurrent()
-	next := b.super.UUIDs.Current
-	b.syncSuper(b.scope().do(func() {
+	next := b.meta.UUIDs().Current
+	b.meta.SyncSuper(b.scope().do(func() {
 		if v.data.Awaits(old) {
 			v.data.Await(next) // it is the same data
 		}

@@ -141,18 +141,20 @@ func (v *volume) gotUUIDs(u wire.UUIDs) {
 	}
 	b := v.dsk
 	if !b.gone() {
-		if v.st.Conn == wire.Connected && v.st.Disk >= wire.Inconsistent && gi.MaySkipInitialSync(b.super.UUIDs, r.peer.dialect.Version, u.Flags) {
+		if v.st.Conn == wire.Connected && v.st.Disk >= wire.Inconsistent && gi.MaySkipInitialSync(b.meta.UUIDs(), r.peer.dialect.Version, u.Flags) {
 			v.logf(Info, "Accepted new current UUID, preparing to skip initial sync")
-			gi.SkipInitialSync(&b.super.UUIDs, u.Current, v.st.Role == wire.Primary)
-			v.setPeerUUIDs(b.super.UUIDs) // it cleared the rest behind what it sent
-			v.data.Expose(b.super.UUIDs.Current)
-			b.bm.ClearAll()
+			own := b.meta.UUIDs()
+			gi.SkipInitialSync(&own, u.Current, v.st.Role == wire.Primary)
+			b.meta.SetUUIDs(own)
+			v.setPeerUUIDs(b.meta.UUIDs()) // it cleared the rest behind what it sent
+			v.data.Expose(b.meta.UUIDs().Current)
+			b.meta.ClearAll()
 			b.sums.forgetAll()
-			b.syncBitmap(nil)
+			b.meta.SyncBitmap(nil)
 			v.apply(state.Join(state.SetDisk(wire.UpToDate), state.SetPDisk(wire.UpToDate)), true)
-			b.syncSuper(nil)
+			b.meta.SyncSuper(nil)
 			v.sendState()
-		} else if u.Flags&wire.UUIDSkipInitialSync != 0 && v.st.Disk == wire.UpToDate && u.Current&^1 != b.super.UUIDs.Current&^1 {
+		} else if u.Flags&wire.UUIDSkipInitialSync != 0 && v.st.Disk == wire.UpToDate && u.Current&^1 != b.meta.UUIDs().Current&^1 {
 			// They would mirror with two generations, until the next connection takes that for a split brain.
 			v.logf(Error, "Both nodes skipped the initial sync at the same time. Run drbdadm connect on both nodes, with --discard-my-data on one of them.")
 			r.disconnected()
@@ -169,11 +171,11 @@ func (v *volume) gotUUIDs(u wire.UUIDs) {
 func (v *volume) handshake(ps state.State, disk wire.DiskState, os state.State) {
 	r, b := v.r, v.dsk
 	in := gi.Input{
-		Self: b.super.UUIDs, Peer: *v.peer.uuids, SelfCrashed: v.data.Crashed(),
+		Self: b.meta.UUIDs(), Peer: *v.peer.uuids, SelfCrashed: v.data.Crashed(),
 		SelfPrimary: os.Role == wire.Primary, PeerPrimary: ps.Role == wire.Primary, Attaches: attaches(os, ps),
 		Dialect: r.peer.dialect, Resolve: r.peer.resolve,
 		Disk: os.Disk, AttachDisk: b.attachDisk, PeerDisk: disk,
-		CommBits: v.peer.dirtyTold, Bits: b.bm.Count(),
+		CommBits: v.peer.dirtyTold, Bits: b.meta.Bitmap().Count(),
 		AfterSB:    [3]wire.Policy{r.net.AfterSB0P, r.net.AfterSB1P, r.net.AfterSB2P},
 		AlwaysASBP: r.net.AlwaysASBP, RRConflict: gi.RRConflict(r.net.RRConflict),
 		DiscardMyData: v.discardMyData, DryRun: r.net.Tentative || r.peer.tentative,
@@ -236,8 +238,8 @@ func (v *volume) handshaken(in *gi.Input, d gi.Decision, ps state.State, disk wi
 	}
 	if f := d.Compare.FixSelf; f != nil {
 		fix := b.scope().do(func() {
-			b.super.UUIDs = *f
-			b.syncSuper(nil)
+			b.meta.SetUUIDs(*f)
+			b.meta.SyncSuper(nil)
 		})
 		if ps.Disk == wire.Negotiating {
 			// The peer attached: it compares with what it is sent next, and would see no
@@ -318,7 +320,7 @@ func (v *volume) disagreed(ps state.State, disk wire.DiskState) {
 func (v *volume) refusesHandshake(d gi.Decision, ps state.State) string {
 	bothPrimary := v.st.Role == wire.Primary && ps.Role == wire.Primary && v.r.twoPrimaries()
 	switch {
-	case d.Conn == wire.Connected && bothPrimary && v.dsk.bm.Count()+v.peer.uuids.DirtyBits > 0:
+	case d.Conn == wire.Connected && bothPrimary && v.dsk.meta.Bitmap().Count()+v.peer.uuids.DirtyBits > 0:
 		return "Both nodes are Primary and their disks may differ: make one node Secondary, then run drbdadm connect on both"
 	case d.Conn == wire.WFBitMapT:
 		return v.data.RefusesResync(v.situation(), d.Compare.Result > 0)

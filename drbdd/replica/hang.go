@@ -53,7 +53,7 @@ func (b *backing) abandonDisk() {
 			ids = append(ids, id)
 		}
 	}
-	meta := b.meta.writing
+	meta := b.metaIO.writing
 	if len(ids) == 0 && meta == 0 {
 		return
 	}

@@ -57,7 +57,7 @@ func (h *heldAcks) remove(q *appReq) {
 // nothing to record then. If it is still open, acknowledgements wait until its super block says that it is behind.
 func (h *heldAcks) untilFailureOnDisk() {
 	if v := h.v; v.st.Disk == wire.Failed && v.dsk.draining() {
-		v.data.FailedDiskBypassed(v.dsk.recorded|v.dsk.replaced, !v.dsk.metaBad)
+		v.data.FailedDiskBypassed(v.dsk.meta.PossibleFlags(), !v.dsk.metaBad)
 	}
 }
 
@@ -66,7 +66,7 @@ func (h *heldAcks) untilFailureOnDisk() {
 func (h *heldAcks) untilErrorOnDisk(b *backing) {
 	if s := h.v.st; s.Role == wire.Primary && s.Disk == wire.Inconsistent {
 		h.v.data.Hold(currency.ErrorNotOnDisk)
-		b.syncSuper(func() { h.release(currency.ErrorNotOnDisk) })
+		b.meta.SyncSuper(func() { h.release(currency.ErrorNotOnDisk) })
 	}
 }
 

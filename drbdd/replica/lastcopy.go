@@ -24,7 +24,7 @@ func (v *volume) followLastCopy(os, ns state.State) {
 	case ns.PeerServes() || ns.Peer == wire.Primary || ns.Disk > wire.Negotiating && ns.Disk != wire.Consistent:
 		d.lastCopy = false
 	case os.Disk == wire.UpToDate && ns.Disk == wire.Failed:
-		flags := v.dsk.recorded & v.dsk.super.Flags
+		flags := v.dsk.meta.WrittenFlags() & v.dsk.meta.Flags()
 		peerFailedFirst := os.Role == wire.Primary && os.PDisk <= wire.Failed
 		d.lastCopy = flags.Has(metadata.WasUpToDate) && (flags.Has(metadata.PeerOutdated) || peerFailedFirst)
 	}

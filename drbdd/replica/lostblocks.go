@@ -116,7 +116,7 @@ func (t *syncTarget) lose(sector uint64, size uint32, done func(DiskDone)) {
 	switch {
 	case !t.scope.active():
 		done(DiskDone{})
-	case !b.bm.Test(sector / 8): // an application has overwritten it since the request
+	case !b.meta.Bitmap().Test(sector / 8): // an application has overwritten it since the request
 		done(DiskDone{OK: true})
 	case !b.media.lost.add(sector/8, size):
 		v.logf(Error, "resync: the peer cannot read sector %d+%d, and the list of lost blocks is full; "+
@@ -125,6 +125,6 @@ func (t *syncTarget) lose(sector uint64, size uint32, done func(DiskDone)) {
 	default:
 		v.logf(Alert, "resync: the peer cannot read sector %d+%d; reading it fails on both nodes until it is overwritten", sector, size/512)
 		b.media.markBad(sector / 8)
-		b.syncSuper(func() { done(DiskDone{OK: !b.gone()}) })
+		b.meta.SyncSuper(func() { done(DiskDone{OK: !b.gone()}) })
 	}
 }

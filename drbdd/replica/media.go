@@ -37,13 +37,13 @@ const (
 
 // loadMedia reads the lost blocks, the counters and the state of the scrub from a disk that is being attached.
 func (b *backing) loadMedia(checksums Checksums) {
-	h := parseHealth(b.super.Health)
-	b.media = media{b: b, lost: parseLost(b.super.Lost), counts: h.Counts}
+	super := b.meta.Super()
+	h := parseHealth(super.Health)
+	b.media = media{b: b, lost: parseLost(super.Lost), counts: h.Counts}
 	for _, x := range b.media.lost {
 		b.media.markBad(x.block)
 	}
-	b.super.ChecksumToken = checksums.Token
-	b.sums = sumCache{b: b, known: checksums.Known, sectors: b.super.LaSizeSect}
+	b.sums = sumCache{b: b, known: checksums.Known, sectors: b.meta.AgreedSize()}
 	b.sums.forgetOutOfSync()
 	b.sums.noteCrash(h.Synchronous)
 	b.scrub = scrub{b: b, v: b.v, progress: h.Scrub}
@@ -131,7 +131,7 @@ func (m *media) watch(user diskUser, d *Disk) diskUser {
 			user.diskEnded(b, done)
 			return
 		}
-		b.syncSuper(func() {
+		b.meta.SyncSuper(func() {
 			done.OK = !b.gone()
 			user.diskEnded(b, done)
 		})
@@ -181,7 +181,7 @@ func (m *media) probe(nth uint64, then func(works bool)) {
 		then(false)
 		return
 	}
-	sector, size := b.v.blockRange((b.bm.Bits()-1)*nth/(probeBlocks-1), 1)
+	sector, size := b.v.blockRange((b.meta.Bitmap().Bits()-1)*nth/(probeBlocks-1), 1)
 	b.submit(Disk{Op: Read, Sector: sector, Size: size}, func(d DiskDone) {
 		b.v.r.free(d.Buf)
 		if d.OK {
@@ -219,7 +219,7 @@ func (m *media) survivesWriteError(sector uint64, size uint32) bool {
 		v.send(wire.CmdOutOfSync, wire.BlockDesc{Sector: sector, Size: size})
 	}
 	// These two detach a disk that cannot write or read at all.
-	b.superSoon()
+	b.meta.SyncSuperSoon()
 	m.repairSoon(sector/8, 1)
 	return true
 }

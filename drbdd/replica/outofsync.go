@@ -18,7 +18,7 @@ func (r *Resource) OutOfSync(vol int, from uint64, runs []Run) []Run {
 	if v == nil || v.dsk.gone() {
 		return runs
 	}
-	bm, undecided := v.dsk.bm, &v.dsk.undecided.blocks
+	bm, undecided := v.dsk.meta.Bitmap(), &v.dsk.undecided.blocks
 	for len(runs) < cap(runs) && from < bm.Bits() {
 		first := bm.NextSet(from)
 		if d := undecided.Within(from, first-from); len(d) > 0 {
@@ -45,14 +45,23 @@ func (r *Resource) Undecided(vol int) (runs []Run) {
 // oos marks a range as out of sync.
 func (b *backing) oos(sector uint64, size uint32) {
 	first, n := metadata.Covering(sector, size)
-	b.bm.Set(first, n)
+	b.meta.MarkWrite(first, n)
 	b.taint(first, n)
 	if s := b.v.source; s != nil {
 		s.remarked += n
 	}
-	if b.super.Flags.Has(metadata.PrimaryInd) {
-		b.logged++
-	}
+}
+
+// setAll marks the whole disk as out of sync, and calls f when that is on disk.
+func (b *backing) setAll(f func()) {
+	b.sums.forgetAll() // an operator may have changed the backing disk, and wants that copied
+	b.markAll(f)
+}
+
+// markAll is setAll for a disk whose checksums stay valid.
+func (b *backing) markAll(f func()) {
+	b.taint(0, b.meta.Bitmap().Bits())
+	b.meta.SetAll(f)
 }
 
 // clearing are blocks on their way whose marks go when they have arrived, but for what is marked meanwhile.
@@ -119,7 +128,7 @@ func (b *backing) clear(x *rsBlock) (cleared uint64) {
 		b.undecided.copied += b.forget(first, n)
 	}
 	if len(x.kept) == 0 {
-		return b.bm.Clear(first, n)
+		return b.meta.Clear(first, n)
 	}
 next:
 	for i := first; i < first+n; i++ {
@@ -128,7 +137,7 @@ next:
 				continue next
 			}
 		}
-		cleared += b.bm.Clear(i, 1)
+		cleared += b.meta.Clear(i, 1)
 	}
 	return cleared
 }

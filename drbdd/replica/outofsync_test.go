@@ -18,7 +18,8 @@ func TestOutOfSync(t *testing.T) {
 		bm.Set(w.First, w.N)
 	}
 	r := New(Config{Name: "r0"}, 1)
-	r.vols = []*volume{{r: r, nr: 3, dsk: &backing{bm: bm}}}
+	r.vols = []*volume{{r: r, nr: 3}}
+	r.vols[0].dsk = testDisk(r.vols[0], metadata.Superblock{}, bm)
 	for size := 1; size < 6; size++ {
 		var got []Run
 		for from := uint64(0); ; {

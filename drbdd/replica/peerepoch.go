@@ -59,7 +59,7 @@ func (r *Resource) epochEnds(ep *peerEpoch, connection scope) {
 	for _, v := range r.vols {
 		if v.unstableData() {
 			left++
-			v.dsk.makeStable(flushed)
+			v.dsk.meta.JoinFlush(flushed)
 		}
 	}
 	flushed(true)
@@ -98,7 +98,7 @@ func (ep *peerEpoch) add(w *peerWrite) {
 // wholeEpoch tells whether a write that is about to begin is all of its epoch, as the barrier is here, too, and the
 // disk has nothing else to flush: written through the cache it needs no flush behind it.
 func (r *Resource) wholeEpoch(ep *peerEpoch, b *backing) bool {
-	if ep.size != 1 || len(r.peer.queue) == 0 || !b.opts.Flushes || b.hasCachedWrites() {
+	if ep.size != 1 || len(r.peer.queue) == 0 || !b.opts.Flushes || b.meta.HasCachedWrites() {
 		return false
 	}
 	_, last := r.peer.queue[0].Body.(wire.Barrier)
@@ -117,7 +117,7 @@ func (r *Resource) expectBarrier(ep *peerEpoch) {
 	ep.early = true
 	for _, v := range r.vols {
 		if v.unstableData() {
-			v.dsk.flushEarly()
+			v.dsk.meta.FlushEarly()
 		}
 	}
 }

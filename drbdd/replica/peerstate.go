@@ -90,7 +90,7 @@ func (v *volume) attachMayBeOld(os, ps state.State) bool {
 	if !os.AttachingPrimary() || ps.Disk != wire.Negotiating || u == nil {
 		return false
 	}
-	return u.Current&^1 == v.dsk.super.UUIDs.Current&^1 && (ps.Role != wire.Primary || v.data.DiskLacksWrites())
+	return u.Current&^1 == v.dsk.meta.UUIDs().Current&^1 && (ps.Role != wire.Primary || v.data.DiskLacksWrites())
 }
 
 // met is the state of a connection when its handshake is over.
@@ -119,7 +119,7 @@ func (v *volume) endedByPeer(os state.State, disk wire.DiskState) bool {
 		v.source.finishedByPeer(disk)
 		return true
 	case os.Conn == wire.SyncSource && disk == wire.Inconsistent && v.rs != nil && v.data.PeerMayBeSynced():
-		v.rs.failed = max(v.rs.failed, v.dsk.bm.Count())
+		v.rs.failed = max(v.rs.failed, v.dsk.meta.Bitmap().Count())
 		if v.rs.failed > 0 && v.source.finishedByPeer(disk) {
 			v.data.TargetReported()
 			return true // it could not get everything
@@ -236,12 +236,12 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 	own = was
 	if was == wire.Negotiating && (conn == wire.Connected || conn == wire.WFBitMapS) {
 		own = v.dsk.attachDisk
-		if ps.Disk <= wire.Failed && v.st.Role == wire.Primary && !v.data.IsOn(v.dsk.super.UUIDs.Current) {
+		if ps.Disk <= wire.Failed && v.st.Role == wire.Primary && !v.data.IsOn(v.dsk.meta.UUIDs().Current) {
 			// It was attached to be synced from the peer, whose disk is gone by now. The application knows newer data.
 			v.logf(Error, "The local disk is older than the data with current UUID=%016X, which only the peer had", v.data.Exposed())
 			own, serves = min(own, wire.Outdated), false // whatever the other Primary takes it for
 		}
-		if u := v.peer.uuids; ps.Disk <= wire.Failed && u != nil && u.Bitmap != 0 && u.Bitmap&^1 == v.dsk.super.UUIDs.Current&^1 {
+		if u := v.peer.uuids; ps.Disk <= wire.Failed && u != nil && u.Bitmap != 0 && u.Bitmap&^1 == v.dsk.meta.UUIDs().Current&^1 {
 			v.logf(Error, "The local disk is older than the data with current UUID=%016X, which was on the peer's failed disk", u.Current)
 			own, serves = min(own, wire.Outdated), false
 		}

@@ -46,13 +46,13 @@ func (r *Resource) answerPing() {
 		}
 		b := v.dsk
 		v.data.LastPingAnswered()
-		if b.unstable() {
+		if b.meta.NeedsFlush() {
 			flushed := after(b)
-			b.flush(func(bool) { flushed() })
+			b.meta.Flush(func(bool) { flushed() })
 		}
-		if (b.recorded | b.super.Flags).Has(metadata.PeerOutdated) { // or it is being written
+		if (b.meta.WrittenFlags() | b.meta.Flags()).Has(metadata.PeerOutdated) { // or it is being written
 			b.deriveFlags()
-			b.syncSuper(after(b))
+			b.meta.SyncSuper(after(b))
 		}
 	}
 	answer()

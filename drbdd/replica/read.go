@@ -150,7 +150,7 @@ func (b *backing) readable(sector uint64, size uint32) bool {
 		switch b.v.st.Conn {
 		case wire.WFSyncUUID, wire.SyncTarget, wire.PausedSyncT:
 			first, n := metadata.Covering(sector, size)
-			return b.bm.CountRange(first, n) == 0 && b.v.st.PDisk == wire.UpToDate && b.v.st.Peer != wire.Primary // whose marks may be on their way
+			return b.meta.Bitmap().CountRange(first, n) == 0 && b.v.st.PDisk == wire.UpToDate && b.v.st.Peer != wire.Primary // whose marks may be on their way
 		}
 	}
 	return false

@@ -246,7 +246,7 @@ func (x *repair) refusal() string {
 	switch p := x.proof; {
 	case p != nil && p.scope.active():
 		plan = p.plan(b, chunk)
-	case p != nil, b.gone(), !mirrored(b.v.st), !b.v.connected(), x.next >= b.bm.Bits(), b.bm.Test(x.next):
+	case p != nil, b.gone(), !mirrored(b.v.st), !b.v.connected(), x.next >= b.meta.Bitmap().Bits(), b.meta.Bitmap().Test(x.next):
 	case b.v.st.Peer == wire.Primary && x.m.kernelWrote.Has(chunk):
 		// A kernel does not order a read with its own writes, and never reports when they have reached its disk.
 		plan.Source = chunksum.Racing
@@ -418,7 +418,7 @@ func (m *media) countRepair(sector uint64, p *proof) {
 	m.counts.Last = v.r.sched.Now().UnixNano()
 	b.scrub.repaired++
 	v.r.changes++
-	b.superSoon()
+	b.meta.SyncSuperSoon()
 }
 
 // retire detaches a disk that cannot replace a bad sector. It needs the peer's consent, because a scrub can find the

@@ -265,7 +265,7 @@ func (r *Resource) env(v *volume) state.Env {
 	}
 	if b := v.dsk; b != nil {
 		e.Fencing = state.Fencing(b.opts.Fencing)
-		e.CurrentUUID = b.super.UUIDs.Current
+		e.CurrentUUID = b.meta.UUIDs().Current
 		e.AttachDisk, e.AttachPDisk = b.attachDisk, b.attachPdsk
 	}
 	v.data.AddTo(&e, v.situation())

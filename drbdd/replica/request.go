@@ -215,8 +215,8 @@ func (q *appReq) hotWrite() {
 	if b := v.dsk; v.usable() && q.hotOn != b {
 		q.hotOn, q.starting = b, true // also one that begins anew, which other news must not end meanwhile
 		q.leaveDisk()
-		if !b.al.holdNow(q.Sector, q.Size) {
-			b.al.hold(q.Sector, q.Size, q.write)
+		if !b.meta.HoldNow(q.Sector, q.Size) {
+			b.meta.Hold(q.Sector, q.Size, q.write)
 			return
 		}
 	}
@@ -295,7 +295,7 @@ func (q *appReq) issue(local, remote bool) {
 	} else {
 		r.tl.next()
 		if b != nil {
-			if currency.WriteDiverges(v.st, &b.super.UUIDs) {
+			if currency.WriteDiverges(v.st, new(b.meta.UUIDs())) {
 				v.nextGeneration()
 			}
 			b.oos(q.Sector, q.Size)
@@ -435,7 +435,7 @@ func (q *appReq) finish() {
 		b.oos(q.Sector, q.Size)
 	}
 	if q.hotOn == b {
-		b.al.drop(q.Sector, q.Size)
+		b.meta.Release(q.Sector, q.Size)
 	}
 	q.hotOn = nil
 }

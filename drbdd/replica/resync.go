@@ -31,7 +31,7 @@ func newResync(v *volume) *resync {
 	v.endResync()
 	v.due.starts, v.due.cause, v.peer.decided = nil, "", false
 	b, now := v.dsk, v.r.sched.Now()
-	v.rs = &resync{v: v, disk: b, scope: b.jobScope(), total: b.bm.Count(), began: now, marks: []Mark{{now, b.bm.Count()}}}
+	v.rs = &resync{v: v, disk: b, scope: b.jobScope(), total: b.meta.Bitmap().Count(), began: now, marks: []Mark{{now, b.meta.Bitmap().Count()}}}
 	v.rs.saveSoon()
 	return v.rs
 }
@@ -56,7 +56,7 @@ func (x *rsBlock) pages() uint64 { return uint64(x.size+4095) / 4096 }
 // saveSoon writes the bitmap every 10 s, so that the resync need not start again from the beginning after a crash.
 func (rs *resync) saveSoon() {
 	rs.saver = rs.v.r.sched.After(10*time.Second, rs.scope.do(func() {
-		rs.disk.syncBitmap(nil)
+		rs.disk.meta.SyncBitmap(nil)
 		rs.saveSoon()
 	}))
 }
@@ -66,7 +66,7 @@ func (rs *resync) markSoon() {
 	v := rs.v
 	v.r.sched.After(3*time.Second, rs.scope.do(func() {
 		// Without progress the last mark gets old: that is how it shows (stalled).
-		if left := rs.disk.bm.Count(); left != rs.marks[len(rs.marks)-1].Left {
+		if left := rs.disk.meta.Bitmap().Count(); left != rs.marks[len(rs.marks)-1].Left {
 			rs.marks = append(rs.marks, Mark{v.r.sched.Now(), left})
 		}
 		if len(rs.marks) > 8 {

@@ -33,7 +33,7 @@ func (t *syncTarget) finish() {
 		t.finishInconsistent()
 		return
 	}
-	t.disk.flush(t.scope.doIfOK(t.persist))
+	t.disk.meta.Flush(t.scope.doIfOK(t.persist))
 }
 
 // finishInconsistent ends the resync of a target that still lacks blocks.
@@ -43,7 +43,7 @@ func (t *syncTarget) finishInconsistent() {
 
 // failedLate ends the resync as failed, and returns true, if a write has failed on the target since the last block arrived.
 func (t *syncTarget) failedLate() bool {
-	failed := t.disk.bm.Count()
+	failed := t.disk.meta.Bitmap().Count()
 	if failed == 0 {
 		return false
 	}
@@ -60,15 +60,17 @@ func (t *syncTarget) persist() {
 		return
 	}
 	b, peer := t.disk, v.peerUUIDs()
-	gi.FinishAsTarget(&b.super.UUIDs, &peer, v.st.Role == wire.Primary)
+	own := b.meta.UUIDs()
+	gi.FinishAsTarget(&own, &peer, v.st.Role == wire.Primary)
+	b.meta.SetUUIDs(own)
 	v.setPeerUUIDs(peer)
 	b.copyDemotions()
-	v.data.Expose(b.super.UUIDs.Current)
+	v.data.Expose(b.meta.UUIDs().Current)
 	v.logUUIDs("updated UUIDs")
 	v.data.TargetComplete()
 	b.deriveFlags()
-	b.syncBitmap(nil)
-	b.syncSuper(t.scope.do(t.becomeUpToDate))
+	b.meta.SyncBitmap(nil)
+	b.meta.SyncSuper(t.scope.do(t.becomeUpToDate))
 }
 
 // becomeUpToDate makes the disk UpToDate once the end of the resync is on disk.
@@ -95,14 +97,16 @@ func (s *syncSource) finish() {
 		peer = v.peerUUIDs()
 	}
 	v.data.TargetReported()
-	gi.FinishAsSource(&b.super.UUIDs, &peer)
+	own := b.meta.UUIDs()
+	gi.FinishAsSource(&own, &peer)
+	b.meta.SetUUIDs(own)
 	if v.peer.uuids != nil {
 		v.setPeerUUIDs(peer)
 	}
 	v.logUUIDs("updated UUIDs")
 	v.apply(state.Join(state.SetConn(wire.Connected), state.SetPDisk(wire.UpToDate)), true)
-	b.syncBitmap(nil)
-	b.syncSuper(nil)
+	b.meta.SyncBitmap(nil)
+	b.meta.SyncSuper(nil)
 	if b.opts.Fencing != DontCare {
 		for _, o := range r.vols {
 			if !o.st.BothUpToDate() {

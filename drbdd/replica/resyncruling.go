@@ -170,7 +170,7 @@ func (s *scrub) noteUnexplained() {
 		s.progress.Current.Changed++
 	}
 	s.v.r.changes++
-	s.b.superSoon()
+	s.b.meta.SyncSuperSoon()
 }
 
 // saveRuns saves a mask of blocks that the source's copy is going to replace.
@@ -208,5 +208,5 @@ func (b *backing) keepBoth(chunk, blocks uint64) {
 	if t := v.target; t != nil {
 		t.check.confirmed.Add(chunk)
 	}
-	b.superSoon()
+	b.meta.SyncSuperSoon()
 }

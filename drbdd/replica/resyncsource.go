@@ -166,13 +166,13 @@ func (v *volume) resyncAcked(a wire.BlockAck, ok bool) {
 
 // targetMayEnd reports whether all out-of-sync blocks are on their way, so that the target can end the resync without this disk. s may be nil.
 func (s *syncSource) targetMayEnd() bool {
-	return s != nil && s.disk.bm.Count() <= covered(s.v.clearing.sent)+s.onlyMarkedHere()
+	return s != nil && s.disk.meta.Bitmap().Count() <= covered(s.v.clearing.sent)+s.onlyMarkedHere()
 }
 
 // targetMayHaveAll reports whether a ping of the target may be the last one of the resync. The target has acknowledged its blocks
 // before that ping. s may be nil.
 func (s *syncSource) targetMayHaveAll() bool {
-	return s != nil && s.disk.bm.Count() <= s.failed+s.onlyMarkedHere()
+	return s != nil && s.disk.meta.Bitmap().Count() <= s.failed+s.onlyMarkedHere()
 }
 
 // onlyMarkedHere is the most bits that can be set here but not on the target, which clears those of a write without waiting for this disk.
@@ -190,7 +190,7 @@ func covered(blocks []*rsBlock) (bits uint64) {
 // nothingLeft reports whether the target has acknowledged every block that can be synced, and the end has not begun.
 func (s *syncSource) nothingLeft() bool {
 	running := !s.finishes && s.v.st.Conn == wire.SyncSource
-	return running && len(s.v.clearing.sent) == 0 && s.disk.bm.Count() <= s.failed
+	return running && len(s.v.clearing.sent) == 0 && s.disk.meta.Bitmap().Count() <= s.failed
 }
 
 // checkEnd finishes the resync to a target with protocol version 95 or older, where both sides end it by themselves. s may be nil.
@@ -222,7 +222,7 @@ func (s *syncSource) finishedByPeer(disk wire.DiskState) bool {
 	if s == nil {
 		return false
 	}
-	v, left := s.v, s.disk.bm.Count()
+	v, left := s.v, s.disk.meta.Bitmap().Count()
 	if left > s.failed && disk != wire.UpToDate {
 		return false
 	}

@@ -95,7 +95,9 @@ func (v *volume) startSource(cause resyncCause) {
 			return
 		}
 		v.data.SyncUUIDMade(v.situation())
-		x := gi.StartAsSource(&b.super.UUIDs, gi.SyncUUID(b.super.UUIDs, r.randomUUID()))
+		own := b.meta.UUIDs()
+		x := gi.StartAsSource(&own, gi.SyncUUID(own, r.randomUUID()))
+		b.meta.SetUUIDs(own)
 		v.logUUIDs("updated sync UUID")
 		begin := func(ok bool) {
 			if over() && ok {
@@ -103,11 +105,11 @@ func (v *volume) startSource(cause resyncCause) {
 			}
 		}
 		// The target takes it over at once; a source that crashed then has to know it.
-		b.syncSuper(func() {
+		b.meta.SyncSuper(func() {
 			// The target forgets marks as it goes on; what a Primary that died had sent here
 			// may not be stable yet.
-			if b.unstable() {
-				b.flush(begin)
+			if b.meta.NeedsFlush() {
+				b.meta.Flush(begin)
 			} else {
 				begin(true)
 			}
@@ -170,12 +172,12 @@ func (v *volume) syncFromHere(flags uint64) {
 }
 
 // unequal tells that blocks are marked that no resync is going to mend.
-func (v *volume) unequal() bool { return v.seemsEqual() && v.dsk.bm.Count() > 0 }
+func (v *volume) unequal() bool { return v.seemsEqual() && v.dsk.meta.Bitmap().Count() > 0 }
 
 // seemsEqual tells that both disks are good, and of one generation.
 func (v *volume) seemsEqual() bool {
 	b := v.dsk
-	return !b.gone() && v.st.BothUpToDate() && b.super.UUIDs.Bitmap == 0
+	return !b.gone() && v.st.BothUpToDate() && b.meta.UUIDs().Bitmap == 0
 }
 
 // gotSyncUUID begins a resync from the peer.
@@ -210,7 +212,9 @@ func (v *volume) gotSyncUUID(x uint64) {
 			return
 		}
 		v.discarded()
-		gi.StartAsTarget(&b.super.UUIDs, x, v.st.Role == wire.Primary)
+		own := b.meta.UUIDs()
+		gi.StartAsTarget(&own, x, v.st.Role == wire.Primary)
+		b.meta.SetUUIDs(own)
 		v.logUUIDs("updated sync UUID")
 		if b.invalidatedTarget(v.st.Disk) {
 			b.sums.giveUp(true)
@@ -226,7 +230,7 @@ func (v *volume) gotSyncUUID(x uint64) {
 		// What differs, and that the disk is of no use alone from now on, has to be on
 		// record before anything of it is overwritten: if this node crashes in the
 		// middle, the source has forgotten what it sent.
-		b.syncMarks(t.scope.doThen(t.start, unblock))
+		b.meta.SyncSetBits(t.scope.doThen(t.start, unblock))
 	})
 }
 

@@ -115,14 +115,14 @@ func (t *syncTarget) takeTurn() {
 		return
 	}
 	t.turn = t.v.r.sched.After(pace.Turn, t.scope.do(t.takeTurn))
-	t.pace.Turn(t.v.app.sectors, t.disk.al.Waiting())
+	t.pace.Turn(t.v.app.sectors, t.disk.meta.Log().Waiting())
 	t.askOn()
 	t.checkEnd()
 }
 
 // askOn requests blocks as far as the rate and the window allow. Each answer calls it, because it makes room in the window.
 func (t *syncTarget) askOn() {
-	bm := t.disk.bm
+	bm := t.disk.meta.Bitmap()
 	for t.requesting() && t.next < bm.Bits() {
 		blocks := t.pace.Next(t.pages, t.v.app.sectors)
 		if blocks == 0 {
@@ -150,7 +150,7 @@ func (t *syncTarget) askOn() {
 
 // wants reports whether a block is still to be requested.
 func (t *syncTarget) wants(bit uint64) bool {
-	return bit < t.disk.bm.Bits() && t.disk.bm.Test(bit) && !t.skip[bit]
+	return bit < t.disk.meta.Bitmap().Bits() && t.disk.meta.Bitmap().Test(bit) && !t.skip[bit]
 }
 
 // maxPiece is the size in bytes of the largest resync request.
@@ -165,7 +165,7 @@ func (t *syncTarget) maxPiece() uint64 {
 // thinPiece is how many bytes from a set bit on are requested at once with rs-discard-granularity. The piece ends at
 // the next multiple of thin blocks, even if the rate allows fewer: the target can only discard whole units.
 func (t *syncTarget) thinPiece(bit, thin uint64) uint32 {
-	bm := t.disk.bm
+	bm := t.disk.meta.Bitmap()
 	end := min(bit-bit%thin+thin, bit+t.maxPiece()/4096, (bit|4095)+1, bm.Bits()) // not beyond a resync extent
 	next := bit + 1
 	for next < end && t.wants(next) {
@@ -359,9 +359,9 @@ func (t *syncTarget) checkEnd() {
 	switch {
 	case t == nil || !t.scope.active():
 	case !t.requesting() || len(t.blocks) > 0:
-	case t.disk.bm.Count() <= t.failed:
+	case t.disk.meta.Bitmap().Count() <= t.failed:
 		t.finishSoon(t.finish)
-	case t.next >= t.disk.bm.Bits():
+	case t.next >= t.disk.meta.Bitmap().Bits():
 		t.next = 0 // blocks were marked again behind the search
 		t.check.counted = true
 	}

@@ -49,7 +49,7 @@ func reversion(disk, other announced) gi.Reversion {
 
 // findReverted adds to a handshake which disks were reverted, and logs them.
 func (v *volume) findReverted(in *gi.Input, ps state.State) {
-	own, peer := &v.dsk.super.Confirmations, v.peer.confirmations
+	own, peer := new(v.dsk.meta.Confirmations()), v.peer.confirmations
 	if peer == nil {
 		return
 	}
@@ -77,7 +77,7 @@ func (v *volume) decideWithPeer(in gi.Input) gi.Decision {
 	if in.Dialect.Images || peer == nil || v.dsk.gone() || !d.OK {
 		return d
 	}
-	own := &v.dsk.super.Confirmations
+	own := v.dsk.meta.Confirmations()
 	clones := own.Own.Disk == peer.Own.Disk
 	if clones || own.Own.Disk != peer.Peer.Disk {
 		in.SelfReverted = gi.NotReverted
@@ -104,7 +104,7 @@ func (v *volume) logReverted(whose string, has, confirmed metadata.Confirmation)
 // attaching outdates a disk that was reverted without the state directory. It could otherwise be promoted before the
 // nodes connect.
 func (c *confirmer) attaching(stored metadata.Confirmation) {
-	own := c.b.super.Confirmations.Own
+	own := c.b.meta.Confirmations().Own
 	c.behindShell = own.Disk == stored.Disk && own.Counter < stored.Counter
 	if c.behindShell {
 		c.b.v.logReverted("This node's", own, stored)
@@ -126,14 +126,16 @@ func (v *volume) noteReverted(in *gi.Input, d gi.Decision) {
 	case in.SelfReverted != gi.NotReverted && in.SelfReverted != gi.Cloned && d.Conn != wire.WFBitMapS:
 		v.data.Reverted(true)
 		b.deriveFlags()
-		v.superSoon()
+		v.dsk.meta.SyncSuperSoon()
 		v.r.sched.Soon(v.outdateReverted)
 	case d.OK:
 		v.data.Reverted(false)
 	}
 	if in.SelfReverted == gi.Reverted && d.Conn == wire.WFBitMapT {
 		// The bits that are about to be set must not look like writes at the next handshake.
-		b.super.Confirmations.Yield(b.super.UUIDs.Current)
+		record := b.meta.Confirmations()
+		record.Yield(b.meta.UUIDs().Current)
+		b.meta.SetConfirmations(record)
 	}
 }
 
@@ -173,7 +175,9 @@ func (v *volume) outdateReverted() {
 // copyDemotions records that the disk has the data of the peer's disk.
 func (b *backing) copyDemotions() {
 	if peer := b.v.peer.confirmations; peer != nil {
-		b.super.Confirmations.Demotions = peer.Demotions
+		record := b.meta.Confirmations()
+		record.Demotions = peer.Demotions
+		b.meta.SetConfirmations(record)
 	}
 }
 
@@ -188,20 +192,21 @@ func (b *backing) markAllForReverted(in *gi.Input, d gi.Decision) {
 
 // followConfirmations is called after each change of the state.
 func (b *backing) followConfirmations(os, ns state.State) {
-	v, c := b.v, &b.super.Confirmations
+	v, c := b.v, b.meta.Confirmations()
 	switch {
 	case ns.Disk < wire.Inconsistent:
 		return
 	case ns.Role == wire.Primary:
 		c.Settled = 0
-	case os.Role == wire.Primary && b.super.UUIDs.Bitmap != 0 && c.Own.Disk != 0:
+	case os.Role == wire.Primary && b.meta.UUIDs().Bitmap != 0 && c.Own.Disk != 0:
 		copy(c.Demotions[1:], c.Demotions[:])
 		// A snapshot with memory repeats the random numbers, but not the time.
-		c.Demotions[0], c.Settled = v.r.randomUUID()^uint64(v.r.sched.Now().UnixNano()), b.super.UUIDs.Current
+		c.Demotions[0], c.Settled = v.r.randomUUID()^uint64(v.r.sched.Now().UnixNano()), b.meta.UUIDs().Current
 	}
-	if peer := v.peer.confirmations; peer != nil && ns.SyncTarget() && peer.Behind(c) {
+	if peer := v.peer.confirmations; peer != nil && ns.SyncTarget() && peer.Behind(&c) {
 		c.Peer = metadata.Confirmation{} // the operator has chosen the reverted disk
 	}
+	b.meta.SetConfirmations(c)
 	if b.confirmer.behindShell && ns.Disk == wire.UpToDate { // after a resync or primary --force
 		b.confirmer.behindShell = false
 		v.recordConfirmation(metadata.Confirmation{})

@@ -22,7 +22,7 @@ func TestScopes(t *testing.T) {
 		{"the nodes reconnect", func(v *volume) { v.r.peer = session{up: true, number: 2} }, false, true, false, false},
 	} {
 		v := &volume{r: &Resource{peer: session{up: true, number: 1}}}
-		v.dsk = &backing{v: v, bm: &metadata.Bitmap{}}
+		v.dsk = testDisk(v, metadata.Superblock{}, nil)
 		scopes := []scope{v.r.connectionScope(), v.dsk.scope(), v.dsk.connectedScope(), newResync(v).scope}
 		c.then(v)
 		for i, want := range []bool{c.connection, c.disk, c.connected, c.resync} {

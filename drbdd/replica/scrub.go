@@ -108,7 +108,7 @@ func (s *scrub) announce() { s.v.sendMedia(mediaHead{Kind: mediaProgress}, s.pro
 func (s *scrub) save() {
 	s.savedAt = s.v.r.sched.Now()
 	s.b.sums.store()
-	s.b.superSoon()
+	s.b.meta.SyncSuperSoon()
 }
 
 func (s *scrub) tickAfter(d time.Duration) {

@@ -35,7 +35,7 @@ func (s *scrub) nextBatch() {
 	counted := first >= s.chunks()
 	if counted {
 		from := s.revisitFrom * chunksum.Blocks
-		left := s.b.undecided.blocks.Within(from, max(from, s.b.bm.Bits())-from)
+		left := s.b.undecided.blocks.Within(from, max(from, s.b.meta.Bitmap().Bits())-from)
 		if len(left) == 0 || s.overLimit() > 0 || !s.v.peer.histories {
 			s.end(true)
 			return

@@ -138,7 +138,7 @@ func (c *comparison) report(report *chunkReport) {
 	report.Copy.Stored = s.b.sums.get(c.chunk())
 	report.Repaired, s.repaired = s.repaired, 0
 	report.Busy = v.app.sectors != c.appSectors || v.count.Application > 0
-	report.OutOfSync = s.b.bm.CountRange(c.head.Sector/8, chunksum.Blocks) > 0
+	report.OutOfSync = s.b.meta.Bitmap().CountRange(c.head.Sector/8, chunksum.Blocks) > 0
 	report.LastTry = c.repairs >= repairTries || !v.peer.histories // drbdd 0.2.0 would correct its disk without a proof
 	report.History, report.Counted = s.b.sums.history(c.chunk()), s.batch != nil && s.batch.counted
 	c.here = report

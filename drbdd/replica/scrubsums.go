@@ -95,7 +95,7 @@ func (c *sumCache) forgetOutOfSync() {
 	if c.known == nil {
 		return
 	}
-	bm := c.b.bm
+	bm := c.b.meta.Bitmap()
 	for bit := bm.NextSet(0); bit < min(bm.Bits(), uint64(len(c.known.Words))*64*chunksum.Blocks); {
 		end := bm.NextClear(bit)
 		c.forget(bit*8, (end-bit)*8)

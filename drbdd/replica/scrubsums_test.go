@@ -15,7 +15,7 @@ func TestAttachDropsChecksumsOfOutOfSyncChunks(t *testing.T) {
 	bitmap.Set(2*chunksum.Blocks-1, 2)
 	bitmap.Set(bitmap.Bits()-1, 1)
 	known := &chunksum.Set{Words: []uint64{0b111111}}
-	b := &backing{v: &volume{r: &Resource{}}, bm: bitmap}
+	b := testDisk(&volume{r: &Resource{}}, metadata.Superblock{}, bitmap)
 	b.loadMedia(Checksums{Token: 1, Known: known})
 	if got := known.Words[0]; got != 0b011001 {
 		t.Fatalf("the chunks %06b have a checksum, want 011001", got)

@@ -268,7 +268,7 @@ func (v *volume) settleDisk() {
 	}
 	v.whenArrived(func() {
 		if b.scope().active() && v.unstableData() {
-			b.makeStable(over)
+			b.meta.JoinFlush(over)
 			return
 		}
 		over(true)

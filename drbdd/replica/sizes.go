@@ -58,7 +58,7 @@ func (v *volume) maxIO() uint32 {
 	n := uint32(1 << 20)
 	if b := v.dsk; b != nil {
 		n = min(n, b.maxBio)
-		if p := b.super.LaPeerMaxBioSize; p >= 4096 {
+		if p := b.meta.Super().LaPeerMaxBioSize; p >= 4096 {
 			n = min(n, p)
 		}
 	}
@@ -88,15 +88,15 @@ func (z *sizing) gotSizes(s wire.Sizes) {
 		return
 	}
 	limit := size.User(b.opts.Size, s.USize, v.st.Conn)
-	sectors, complaint := size.Agreed(size.Limits{Own: z.offer(), Peer: s.DSize, Last: b.super.LaSizeSect, User: limit})
+	sectors, complaint := size.Agreed(size.Limits{Own: z.offer(), Peer: s.DSize, Last: b.meta.AgreedSize(), User: limit})
 	if t := size.TooSmall(sectors, z.sectors, v.st.Conn, v.st.Disk, v.st.PDisk); t != "" {
 		v.logf(Error, "%s", t)
 		r.disconnected()
 		return
 	}
-	if l := b.grown; l != nil && sectors > z.sectors {
+	if l, planned := b.meta.PlannedMove(); planned && sectors > z.sectors {
 		// The metadata makes room first; then this packet is looked at again.
-		b.moveMeta(*l, b.size, b.connectedScope().doThen(func() { z.gotSizes(s) }, r.block()))
+		b.meta.Move(l, b.size, b.connectedScope().doThen(func() { z.gotSizes(s) }, r.block()))
 		return
 	}
 	if limit != b.opts.Size {
@@ -106,7 +106,7 @@ func (z *sizing) gotSizes(s wire.Sizes) {
 	if complaint != "" {
 		v.logf(Error, "%s", complaint)
 	}
-	if v.bitmaps.in != nil && metadata.Bits(sectors) != b.bm.Bits() { // its end would never come
+	if v.bitmaps.in != nil && metadata.Bits(sectors) != b.meta.Bitmap().Bits() { // its end would never come
 		z.set(sectors, true)
 		r.lose(wire.NetworkFailure, "the device size changed while a bitmap was being received; reconnecting")
 		return
@@ -118,10 +118,7 @@ func (z *sizing) gotSizes(s wire.Sizes) {
 	clean := s.Flags&wire.DDSNoResync != 0 || z.pending.clean
 	answer := r.peer.dialect.Nine && sectors > z.sectors // it asks for none, and begins no resync without
 	z.set(sectors, !clean)
-	if n := min(s.MaxBioSize, 1<<20); b.super.LaPeerMaxBioSize != n {
-		b.super.LaPeerMaxBioSize = n
-		v.superSoon()
-	}
+	b.meta.NotePeerLimit(min(s.MaxBioSize, 1<<20))
 	if back {
 		z.notGrown()
 	}
@@ -193,10 +190,11 @@ func (z *sizing) shrinks(s wire.Sizes) bool {
 	if x == nil || v.st.Conn != wire.Connected || s.USize == 0 || s.USize > min(x.Usable, z.sectors) {
 		return false
 	}
-	b.shrunk, b.grown = nil, nil
+	b.shrunk = nil
+	b.meta.DropPlannedMove()
 	b.size, b.usable = x.Backing, x.Usable
 	z.take(s.USize, false)
-	b.moveMeta(x.Layout, x.Backing, b.connectedScope().doThen(func() { z.gotSizes(s) }, v.r.block()))
+	b.meta.Move(x.Layout, x.Backing, b.connectedScope().doThen(func() { z.gotSizes(s) }, v.r.block()))
 	return true
 }
 
@@ -235,7 +233,7 @@ func (r *Resource) capacity(e Capacity) {
 	}
 	b := v.dsk
 	b.shrunk = nil
-	if e.Backing < b.size && b.layout.Index == metadata.Internal {
+	if e.Backing < b.size && b.meta.Layout().Index == metadata.Internal {
 		b.shrunk = &e
 	}
 	if e.Usable <= b.usable {
@@ -243,9 +241,7 @@ func (r *Resource) capacity(e Capacity) {
 	}
 	v.logf(Info, "the disk has grown: %d -> %d sectors", b.usable, e.Usable)
 	b.size, b.usable = e.Backing, e.Usable
-	if b.layout != e.Layout {
-		b.grown = &e.Layout
-	}
+	b.meta.PlanMove(e.Layout)
 }
 
 // set changes the size of the device, and writes what belongs to it; set marks new
@@ -253,23 +249,12 @@ func (r *Resource) capacity(e Capacity) {
 func (z *sizing) set(sectors uint64, set bool) {
 	b := z.v.dsk
 	if !z.take(sectors, set) || b.gone() {
-		if b.gone() || b.sized == b.sizings { // else it is being recorded
+		if b.gone() || b.meta.SizeIsStable() { // else it is being recorded
 			z.show()
 		}
 		return
 	}
-	n := b.sizings
-	b.syncBitmap(b.scope().do(func() {
-		if b.sizings == n {
-			b.marked = b.super.LaSizeSect
-		}
-	}))
-	b.syncSuper(b.scope().do(func() {
-		if b.sizings == n {
-			b.sized = n
-			z.show()
-		}
-	}))
+	b.meta.SyncSize(z.show)
 }
 
 // show tells the front end.
@@ -286,8 +271,8 @@ func (z *sizing) show() {
 func (z *sizing) take(sectors uint64, set bool) (changed bool) {
 	v, b := z.v, z.v.dsk
 	if !b.gone() {
-		if n := metadata.Bits(sectors); n != b.bm.Bits() {
-			if err := b.bm.Resize(n, set && b.super.LaSizeSect != 0); err != nil {
+		if n := metadata.Bits(sectors); n != b.meta.Bitmap().Bits() {
+			if err := b.meta.ResizeBitmap(n, set); err != nil {
 				v.logf(Error, "%v", err)
 				v.fail(b)
 				return false
@@ -297,9 +282,8 @@ func (z *sizing) take(sectors uint64, set bool) (changed bool) {
 			changed = true
 		}
 		b.resizeMedia(sectors)
-		if b.super.LaSizeSect != sectors {
-			b.super.LaSizeSect, b.marked, changed = sectors, min(b.marked, sectors), true
-			b.sizings++
+		if b.meta.AgreeOnSize(sectors) {
+			changed = true
 		}
 	}
 	if z.sectors != sectors {
@@ -346,8 +330,10 @@ func (z *sizing) notGrown() {
 	switch source := v.source; {
 	case v.st.Conn == wire.Connected:
 		if v.starting() && v.st.PDisk == wire.UpToDate {
-			v.dsk.super.UUIDs.Bitmap = 0 // it may be that of the resync already
-			v.superSoon()
+			own := v.dsk.meta.UUIDs()
+			own.Bitmap = 0 // it may be that of the resync already
+			v.dsk.meta.SetUUIDs(own)
+			v.dsk.meta.SyncSuperSoon()
 		}
 		v.due.starts = nil
 		v.syncMarked()

@@ -30,7 +30,7 @@ func (q *appReq) freeze() {
 	}
 	v.r.sched.Soon(func() {
 		if b != nil {
-			b.al.drop(q.Sector, q.Size)
+			b.meta.Release(q.Sector, q.Size)
 		}
 		v.leaveWrite(s, a)
 	})

@@ -28,7 +28,7 @@ type undecided struct {
 
 // loadUndecided reads the blocks from the super block of a disk that is being attached.
 func (b *backing) loadUndecided() {
-	blocks, err := metadata.ParseDifferences(b.super.Differences)
+	blocks, err := metadata.ParseDifferences(b.meta.Super().Differences)
 	if err != nil {
 		b.v.logf(Error, "%v; run drbdadm verify %s again", err, b.v.object())
 	}
@@ -40,7 +40,7 @@ func (b *backing) loadUndecided() {
 // clipUndecided forgets blocks beyond the end of the device.
 func (b *backing) clipUndecided() {
 	if runs := b.undecided.blocks.Runs(); len(runs) > 0 {
-		end := b.bm.Bits()
+		end := b.meta.Bitmap().Bits()
 		b.forget(end, max(end, runs[len(runs)-1].End())-end)
 	}
 }
@@ -53,8 +53,8 @@ func (b *backing) differs(sector uint64, size uint32) {
 		return
 	}
 	u.blocks.Add(metadata.Difference{First: first, N: n})
-	b.superSoon()
-	if b.bm.CountRange(first, n) == 0 {
+	b.meta.SyncSuperSoon()
+	if b.meta.Bitmap().CountRange(first, n) == 0 {
 		u.found.Add(metadata.Difference{First: first, N: n, Protected: true})
 		b.protectFound()
 	}
@@ -76,20 +76,13 @@ func (b *backing) protectFound() {
 				u.blocks.Add(d)
 			}
 		}
-		b.superSoon()
+		b.meta.SyncSuperSoon()
 		b.protectFound()
 	}
-	if b.unstable() {
-		b.flush(protect)
+	if b.meta.NeedsFlush() {
+		b.meta.Flush(protect)
 	} else {
 		protect(true)
-	}
-}
-
-// superSoon persists a change of the undecided blocks.
-func (b *backing) superSoon() {
-	if b == b.v.dsk && !b.gone() {
-		b.v.superSoon()
 	}
 }
 
@@ -105,7 +98,7 @@ func (b *backing) unprotect(first, n uint64) {
 	}
 	u.blocks.Unprotect(first, n)
 	u.unsaved = append(u.unsaved, Run{first, n})
-	b.v.r.sched.Soon(func() { b.syncSuper(func() { u.unsaved = u.unsaved[1:] }) })
+	b.v.r.sched.Soon(func() { b.meta.SyncSuper(func() { u.unsaved = u.unsaved[1:] }) })
 }
 
 // forget removes blocks that need no decision any more, and returns how many there were.
@@ -113,7 +106,7 @@ func (b *backing) forget(first, n uint64) uint64 {
 	b.unprotect(first, n)
 	removed := b.undecided.blocks.Remove(first, n)
 	if removed > 0 {
-		b.superSoon()
+		b.meta.SyncSuperSoon()
 		if len(b.undecided.blocks.Runs()) == 0 {
 			b.v.r.changes++
 		}
@@ -123,7 +116,7 @@ func (b *backing) forget(first, n uint64) uint64 {
 
 // forgetAll is for commands that replace a whole disk, or declare both disks to be equal.
 func (b *backing) forgetAll() {
-	b.forget(0, b.bm.Bits())
+	b.forget(0, b.meta.Bitmap().Bits())
 	b.sums.forgetAll()
 }
 
@@ -145,7 +138,7 @@ func (b *backing) delaysWrite(sector uint64, size uint32) bool {
 }
 
 // afterDelay calls retry when a write that delaysWrite has delayed may try again.
-func (b *backing) afterDelay(retry func()) { b.v.r.sched.Soon(func() { b.syncSuper(retry) }) }
+func (b *backing) afterDelay(retry func()) { b.v.r.sched.Soon(func() { b.meta.SyncSuper(retry) }) }
 
 // isUndecided reports whether a range has a block in which the disks are known to differ.
 func (b *backing) isUndecided(sector uint64, size uint32) bool {
@@ -156,7 +149,7 @@ func (b *backing) isUndecided(sector uint64, size uint32) bool {
 // A block with a bit and without protection does not wait: the next resync copies it.
 func (b *backing) countUndecided() (waiting, withoutBit uint64) {
 	for _, d := range b.undecided.blocks.Runs() {
-		n := d.N - b.bm.CountRange(d.First, d.N)
+		n := d.N - b.meta.Bitmap().CountRange(d.First, d.N)
 		withoutBit += n
 		if d.Protected {
 			n = d.N
@@ -211,7 +204,7 @@ func (rs *resync) logUnprotected() {
 	b, n := rs.disk, uint64(0)
 	for _, d := range b.undecided.blocks.Runs() {
 		if d.Protected {
-			n += b.bm.CountRange(d.First, d.N)
+			n += b.meta.Bitmap().CountRange(d.First, d.N)
 		}
 	}
 	if n > 0 && !v.peer.keepsUndecided {

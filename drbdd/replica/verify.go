@@ -57,9 +57,9 @@ func newVerify(v *volume, start uint64) *verify {
 // startVerify begins on the side that asked for it; the peer has agreed.
 func (v *volume) startVerify(pos verifyPos) {
 	b := v.dsk
-	o := newVerify(v, min(pos.start/8, b.bm.Bits()))
+	o := newVerify(v, min(pos.start/8, b.meta.Bitmap().Bits()))
 	o.source = true
-	o.next, o.stop = o.start, b.bm.Bits()
+	o.next, o.stop = o.start, b.meta.Bitmap().Bits()
 	if pos.stop != 0 && v.r.verifyCanStopEarly() {
 		o.stop = max(o.start, min((pos.stop+7)/8, o.stop))
 	}
@@ -339,10 +339,10 @@ func (o *verify) markIfPeerFailed(s state.State) {
 	}
 	for _, d := range o.ambiguous.Runs() {
 		o.disk.unprotect(d.First, d.N)
-		o.disk.bm.Set(d.First, d.N)
+		o.disk.meta.MarkFound(d.First, d.N)
 	}
 	if len(o.ambiguous.Runs()) > 0 {
-		o.disk.syncBitmap(nil)
+		o.disk.meta.SyncBitmap(nil)
 	}
 }
 
@@ -405,7 +405,7 @@ func (v *volume) verifyDone() {
 	}
 	o.logDiffering()
 	v.logDone("Online verify done", o.began, 0, max(o.stop, o.start)-o.start)
-	if o.source && o.stop < v.dsk.bm.Bits() {
+	if o.source && o.stop < v.dsk.meta.Bitmap().Bits() {
 		v.logf(Info, "Online Verify reached sector %d", o.stop*8)
 	}
 	o.disk.scrub.verifyEnded(o)
@@ -417,7 +417,7 @@ func (v *volume) verifyDone() {
 	v.apply(state.SetConn(wire.Connected), true)
 	if found > 0 {
 		if !v.dsk.gone() {
-			v.dsk.syncBitmap(nil)
+			v.dsk.meta.SyncBitmap(nil)
 		}
 		v.r.helper("out-of-sync", v.nr, nil)
 	}

@@ -30,16 +30,17 @@ func (v *volume) view() VolumeView {
 		AftrISP: s.AftrISP, PeerISP: s.PeerISP, UserISP: s.UserISP, Size: v.sizing.shown, MaxIO: v.maxIO(), PeerBlock: v.sizing.peerBlock, Exposed: v.seen(), Waits: v.data.Waiting(),
 		Counters: v.count, WriteOrdering: 'f',
 	}
+	w.Counters.ALWrites, w.Counters.BMWrites = v.metaStats.LogWrites, v.metaStats.BitmapWrites
 	w.Counters.Epochs = 1 + len(v.r.tl.open)
 	if b := v.dsk; b != nil {
 		w.HasDisk = true
-		w.Options, w.UUIDs, w.Flags, w.Super = b.opts, b.super.UUIDs, b.super.Flags, b.super
+		w.Options, w.UUIDs, w.Flags, w.Super = b.opts, b.meta.UUIDs(), b.meta.Flags(), b.meta.Super()
 		waiting, withoutBit := b.countUndecided()
-		w.OOS, w.Undecided = b.bm.Count()+withoutBit, waiting
+		w.OOS, w.Undecided = b.meta.Bitmap().Count()+withoutBit, waiting
 		w.Degraded, w.PeerWasOutdated = b.degraded, b.attachPdsk == wire.Outdated
 		w.Media, w.Scrub = b.media.view(), b.scrub.view()
 		w.Reverted = b.confirmer.splitBy
-		w.ALSuspended = b.al.off
+		w.ALSuspended = !b.opts.ALUpdates
 		w.CanDiscard = v.noDiscards() == ""
 		if !b.opts.Flushes {
 			w.WriteOrdering = 'd'
@@ -60,7 +61,7 @@ func (v *volume) view() VolumeView {
 func (v *volume) progress() *Progress {
 	now := v.r.sched.Now()
 	if rs := v.rs; rs != nil && v.dsk != nil && v.st.Conn >= wire.SyncSource {
-		p := &Progress{Total: rs.total, Left: v.dsk.bm.Count(), Failed: rs.failed, Started: rs.began, Paused: rs.paused, Marks: slices.Clone(rs.marks), Now: now}
+		p := &Progress{Total: rs.total, Left: v.dsk.meta.Bitmap().Count(), Failed: rs.failed, Started: rs.began, Paused: rs.paused, Marks: slices.Clone(rs.marks), Now: now}
 		if !rs.pausedAt.IsZero() {
 			p.Paused += now.Sub(rs.pausedAt)
 		}
@@ -73,7 +74,7 @@ func (v *volume) progress() *Progress {
 		p := &Progress{Verify: true, Left: o.left, Started: o.began, Marks: slices.Clone(o.marks), Now: now}
 		p.Total = max(o.stop, o.start) - o.start
 		if !o.source && v.dsk != nil {
-			p.Total = v.dsk.bm.Bits() - o.start
+			p.Total = v.dsk.meta.Bitmap().Bits() - o.start
 		}
 		if o.source {
 			p.Want = o.want

@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/internal/currency"
+	"example.org/classicha.git/drbdd/replica/internal/metastore"
 	"example.org/classicha.git/drbdd/replica/internal/rangelock"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
@@ -20,6 +21,7 @@ type volume struct {
 	quiet         bool        // changes are logged by the caller
 	sizing        sizing
 	count         Counters
+	metaStats     metastore.Stats
 	discardMyData bool // after a split brain: see discarded
 
 	discardsRefused string // why the last discard was refused, so that each cause is logged once a day
@@ -115,10 +117,10 @@ func (v *volume) sendUUIDs(flags uint64) {
 	if b == nil || !v.r.peer.up {
 		return
 	}
-	v.peer.dirtyTold = b.bm.Count()
+	v.peer.dirtyTold = b.meta.Bitmap().Count()
+	own := b.meta.UUIDs()
 	u := wire.UUIDs{
-		Current: b.super.UUIDs.Current, Bitmap: b.super.UUIDs.Bitmap,
-		History0: b.super.UUIDs.History0, History1: b.super.UUIDs.History1,
+		Current: own.Current, Bitmap: own.Bitmap, History0: own.History0, History1: own.History1,
 		DirtyBits: v.peer.dirtyTold, Flags: v.ownUUIDFlags(flags) | b.writeThroughFlag(),
 	}
 	if v.discardMyData {
