@@ -1,84 +1,48 @@
 package replica
 
 import (
-	"math"
-
 	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/gi"
 	"example.org/classicha.git/drbdd/wire"
 )
 
-// chunkHistory is what a node knows about the chunks that have no checksum. It is kept only in memory.
-type chunkHistory struct {
-	written chunksum.Set     // Applications have written these since the attach, or since a scrub last found them equal.
-	read    chunksum.Set     // These have been read while others is Interrupted.
-	others  chunksum.History // It applies to the chunks that were not written, and GivenUp to all.
-}
-
-// history returns what is known about the writes to a chunk.
-func (c *sumCache) history(chunk uint64) chunksum.History {
-	switch {
-	case c.others == chunksum.GivenUp:
-		return chunksum.GivenUp
-	case c.has(chunk):
-		return chunksum.Unchanged
-	case c.written.Has(chunk):
-		return chunksum.Written
-	case c.others == chunksum.Interrupted && c.read.Has(chunk):
-		return chunksum.Unconfirmed
-	}
-	return c.others
-}
-
-// noteIO records a Disk action that is not part of a repair. A read with a digest shows its data to no application.
-func (c *sumCache) noteIO(d *Disk) {
-	sectors := uint64(d.Size / 512)
-	switch {
+// noteHistory records a Disk action that is not part of a repair. A read with a digest shows its data to no application.
+func (m *media) noteHistory(d *Disk) {
+	switch sums := m.b.sums; {
 	case d.Resync:
-		c.resynced(d.Sector, d.Size)
+		sums.NoteResync(d.Sector, d.Size)
 	case d.Op != Read:
-		c.forget(d.Sector, sectors)
-		c.written.AddRange(chunkRange(d.Sector, sectors))
-	case c.others == chunksum.Interrupted && d.Digest == "":
-		c.read.AddRange(chunkRange(d.Sector, sectors))
+		sums.NoteWrite(d.Sector, d.Size)
+	case d.Digest == "":
+		sums.NoteRead(d.Sector, d.Size)
 	}
 }
 
-// resynced drops the checksums of a range that now has the peer's data, except those that the peer's data matches.
-func (c *sumCache) resynced(sector uint64, size uint32) {
-	t := c.b.v.target
-	for chunk, end := chunkRange(sector, uint64(size/512)); chunk < end; chunk++ {
-		if t == nil || !t.check.confirmed.Has(chunk) {
-			c.forget(chunk*chunkSectors, 1)
-		}
-	}
-}
-
-// noteCrash derives the history from the super block at an attach. A Primary that crashed has lost its checksums. But
+// historyAtAttach derives the history of the chunks from the super block. A Primary that crashed has lost its checksums. But
 // if it had started no new generation, and was replicating synchronously, its peer has seen every acknowledged write.
 // The peer's checksums then speak for this disk too, apart from the writes that were in flight.
-func (c *sumCache) noteCrash(wasSynchronous bool) {
-	v, super := c.b.v, c.b.meta.Super()
+func historyAtAttach(v *volume, super *metadata.Superblock, wasSynchronous bool) chunksum.History {
 	switch {
 	case super.UUIDs.Bitmap != 0:
+		return chunksum.Unknown
 	case !super.Find(false, false).CrashedPrimary: // A Secondary can have a write that its Primary lost in a crash.
-		c.others = chunksum.Unconfirmed
+		return chunksum.Unconfirmed
 	case !wasSynchronous || !super.Flags.Has(metadata.ConnectedInd) || !super.Flags.Has(metadata.WasUpToDate) || v.st.Role == wire.Primary:
-		c.others = chunksum.Unconfirmed
+		return chunksum.Unconfirmed
 	case !v.data.Waiting():
-		c.others = chunksum.Interrupted
+		return chunksum.Interrupted
 	case v.data.AwaitsGeneration():
-		c.others = chunksum.Resumed
+		return chunksum.Resumed
 	default:
-		c.others = chunksum.Unconfirmed
+		return chunksum.Unconfirmed
 	}
 }
 
 // notResumed is called when the applications of the previous daemon are gone, and repeat no write. b may be nil.
 func (b *backing) notResumed() {
-	if b != nil && b.sums.others == chunksum.Resumed {
-		b.sums.others = chunksum.Unconfirmed
+	if b != nil {
+		b.sums.NotResumed()
 	}
 }
 
@@ -96,34 +60,13 @@ func (r *Resource) saveProtocol() {
 	}
 }
 
-// inSync ends the histories that last only until the resync.
-func (c *sumCache) inSync() { c.others, c.read = chunksum.Unknown, chunksum.Set{} }
-
-// forgetAll drops all evidence against the present content of the disk.
-func (c *sumCache) forgetAll() {
-	c.forget(0, math.MaxInt64)
-	if c.others != chunksum.GivenUp {
-		c.inSync()
-	}
-}
-
-// giveUp is called on both nodes when the data of a resync's target has been given up. The source's data counts as it
-// is from then on, because the operator may have changed it on the backing disk.
-func (c *sumCache) giveUp(isTarget bool) {
-	c.inSync()
-	c.forgetAll()
-	if isTarget {
-		c.others = chunksum.GivenUp
-	}
-}
-
 // noteHandshake drops the checksums if a handshake discards one node's data, as opposed to bringing it up to date.
 func (v *volume) noteHandshake(d gi.Decision) {
 	chosen := v.discardMyData || v.peer.uuids.Flags&wire.UUIDDiscardMyData != 0
 	split := d.Compare.Result == gi.SplitBrain || d.Compare.Result == gi.HardSplitBrain
 	isTarget := d.Conn == wire.WFBitMapT
 	if chosen || split || d.FullSync && (isTarget || !v.peer.disputed) { // markAllForReverted decides about the source
-		v.dsk.sums.giveUp(isTarget)
+		v.dsk.sums.GiveUp(isTarget)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/internal/sumcache"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -21,7 +22,7 @@ type proof struct {
 
 // plan returns the repair as it stands now.
 func (p *proof) plan(b *backing, chunk uint64) chunksum.Repair {
-	plan := chunksum.Repair{Unreadable: p.unreadable, Own: b.sums.history(chunk), Peer: p.peer, Differing: p.differing(), Limit: b.scrub.limit()}
+	plan := chunksum.Repair{Unreadable: p.unreadable, Own: b.sums.History(chunk), Peer: p.peer, Differing: p.differing(), Limit: b.scrub.limit()}
 	if plan.Own == p.own {
 		plan.Source = chunksum.Matching
 	}
@@ -52,7 +53,7 @@ func (m *media) undoesWrite(sector uint64, size uint32) bool {
 func (b *backing) differingChunks() (n uint64) {
 	var next uint64
 	for _, d := range b.undecided.blocks.Runs() {
-		first, end := chunkRange(d.First*8, d.N*8)
+		first, end := sumcache.ChunkRange(d.First*8, d.N*8)
 		n += end - max(first, next)
 		next = end
 	}
@@ -141,7 +142,7 @@ func (v *volume) sendIfMatching(head mediaHead, sum chunksum.Sum) {
 		return
 	}
 	b, connection := v.dsk, v.r.connectionScope()
-	wanted := func() bool { return b.sums.history(head.Sector/chunkSectors) != chunksum.GivenUp }
+	wanted := func() bool { return b.sums.History(head.Sector/chunkSectors) != chunksum.GivenUp }
 	v.readOrdered(b, Disk{Op: Read, Sector: head.Sector, Size: head.Size, Digest: chunksum.Algorithm}, wanted, func(d DiskDone, leave func()) {
 		defer leave()
 		if d.OK && chunksum.Of(d.Digest) == sum {

@@ -123,7 +123,7 @@ func (v *volume) release(fromHere bool, why string) {
 	for _, d := range b.undecided.blocks.Runs() {
 		b.meta.MarkFound(d.First, d.N)
 		b.taint(d.First, d.N)
-		b.sums.forget(d.First*8, d.N*8) // the operator's choice overrides a checksum
+		b.sums.Forget(d.First*8, d.N*8) // the operator's choice overrides a checksum
 		n += d.N
 	}
 	b.unprotect(0, b.meta.Bitmap().Bits())

@@ -6,6 +6,7 @@ import (
 	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/replica/internal/metastore"
 	"example.org/classicha.git/drbdd/replica/internal/sched"
+	"example.org/classicha.git/drbdd/replica/internal/sumcache"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -31,7 +32,7 @@ type backing struct {
 	undecided undecided
 	media     media
 	scrub     scrub
-	sums      sumCache
+	sums      *sumcache.Cache
 	confirmer confirmer
 
 	shrunk  *Capacity // what is left of the disk: its metadata may be cut off
@@ -235,7 +236,7 @@ func (v *volume) closeDisk() {
 	}
 	b.failed = true
 	b.grace.Stop()
-	b.sums.known = nil
+	b.sums.Close()
 	b.taint(0, b.meta.Bitmap().Bits()) // what is acknowledged late says nothing of the marks of the next disk
 	v.dsk = nil
 	v.data.DiskClosed()

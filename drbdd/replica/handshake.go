@@ -149,7 +149,7 @@ func (v *volume) gotUUIDs(u wire.UUIDs) {
 			v.setPeerUUIDs(b.meta.UUIDs()) // it cleared the rest behind what it sent
 			v.data.Expose(b.meta.UUIDs().Current)
 			b.meta.ClearAll()
-			b.sums.forgetAll()
+			b.sums.ForgetAll()
 			b.meta.SyncBitmap(nil)
 			v.apply(state.Join(state.SetDisk(wire.UpToDate), state.SetPDisk(wire.UpToDate)), true)
 			b.meta.SyncSuper(nil)

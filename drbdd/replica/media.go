@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/internal/sumcache"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -43,9 +44,10 @@ func (b *backing) loadMedia(checksums Checksums) {
 	for _, x := range b.media.lost {
 		b.media.markBad(x.block)
 	}
-	b.sums = sumCache{b: b, known: checksums.Known, sectors: b.meta.AgreedSize()}
-	b.sums.forgetOutOfSync()
-	b.sums.noteCrash(h.Synchronous)
+	b.sums = sumcache.New(sumsDisk{b}, &b.v.r.sched, sumcache.Config{
+		Known: checksums.Known, Sectors: super.LaSizeSect, History: historyAtAttach(b.v, &super, h.Synchronous),
+	})
+	b.sums.ForgetOutOfSync(b.meta.Bitmap())
 	b.scrub = scrub{b: b, v: b.v, progress: h.Scrub}
 	if b.v.r.scrubEvery > 0 && h.Scrub.Since == 0 {
 		b.scrub.progress.Since = b.v.r.sched.Now().UnixNano()
@@ -54,13 +56,14 @@ func (b *backing) loadMedia(checksums Checksums) {
 
 // resizeMedia forgets what is known about blocks beyond the end of a device with a new size.
 func (b *backing) resizeMedia(sectors uint64) {
-	if sectors == 0 || sectors == b.sums.sectors {
+	if sectors == 0 {
+		return
+	}
+	if changed := b.sums.Resize(sectors); !changed {
 		return
 	}
 	b.media.lost.remove(sectors, math.MaxUint64)
 	b.media.bad.Remove(metadata.Bits(sectors), math.MaxInt64)
-	b.sums.forget(min(sectors, b.sums.sectors), math.MaxInt64)
-	b.sums.sectors = sectors
 	b.scrub.interrupt()
 }
 
@@ -96,7 +99,7 @@ func (m *media) watch(user diskUser, d *Disk) diskUser {
 	}
 	first, n := metadata.Covering(d.Sector, d.Size)
 	if !d.Repair {
-		m.b.sums.noteIO(d)
+		m.noteHistory(d)
 	}
 	if d.Op != Read && !d.Repair {
 		m.noteWrite(d)

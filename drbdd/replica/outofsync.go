@@ -54,7 +54,7 @@ func (b *backing) oos(sector uint64, size uint32) {
 
 // setAll marks the whole disk as out of sync, and calls f when that is on disk.
 func (b *backing) setAll(f func()) {
-	b.sums.forgetAll() // an operator may have changed the backing disk, and wants that copied
+	b.sums.ForgetAll() // an operator may have changed the backing disk, and wants that copied
 	b.markAll(f)
 }
 
@@ -122,7 +122,7 @@ func (v *volume) cleared(x *rsBlock, ok bool) {
 func (b *backing) clear(x *rsBlock) (cleared uint64) {
 	first, n := metadata.Inside(x.sector, x.size, b.v.sizing.sectors)
 	if b.v.source == nil { // the peer may have changed the block where this node could not see it
-		b.sums.resynced(x.sector, x.size)
+		b.sums.NoteResync(x.sector, x.size)
 	}
 	if !x.skipped {
 		b.undecided.copied += b.forget(first, n)

@@ -7,6 +7,7 @@ import (
 	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/internal/rangelock"
+	"example.org/classicha.git/drbdd/replica/internal/sumcache"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -69,7 +70,7 @@ func (v *volume) followMedia(os, ns state.State) {
 	case mirrored(os) && !mirrored(ns):
 		b.scrub.suspend()
 	case !mirrored(os) && mirrored(ns):
-		b.sums.inSync()
+		b.sums.InSync()
 		b.scrub.resume()
 	}
 	if mirrored(ns) && (!mirrored(os) || kernelEnded) && len(m.bad.Runs()) > 0 {
@@ -132,7 +133,7 @@ func (m *media) repairing(first, n uint64) bool {
 // noteWrite tells the repairs that a write is starting.
 func (m *media) noteWrite(d *Disk) {
 	if v := m.b.v; v.st.Peer == wire.Primary && !v.r.peer.dialect.Ordered && !d.Resync {
-		m.kernelWrote.AddRange(chunkRange(d.Sector, uint64(d.Size/512)))
+		m.kernelWrote.AddRange(sumcache.ChunkRange(d.Sector, uint64(d.Size/512)))
 	}
 	first, n := metadata.Covering(d.Sector, d.Size)
 	for _, x := range m.repairs {
@@ -242,7 +243,7 @@ func (x *repair) overtakesOwnWrite() bool {
 // refusal says why the block must not be replaced now, or returns "".
 func (x *repair) refusal() string {
 	b, chunk := x.m.b, x.next/chunksum.Blocks
-	plan := chunksum.Repair{Unreadable: true, Own: b.sums.history(chunk), Differing: b.differingChunks(), Limit: b.scrub.limit()}
+	plan := chunksum.Repair{Unreadable: true, Own: b.sums.History(chunk), Differing: b.differingChunks(), Limit: b.scrub.limit()}
 	switch p := x.proof; {
 	case p != nil && p.scope.active():
 		plan = p.plan(b, chunk)

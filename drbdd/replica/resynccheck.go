@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/replica/internal/sumcache"
 )
 
 // sourceCheck keeps a resync from overwriting a good copy with a damaged one. After a crash of the Primary, a resync
@@ -45,7 +46,7 @@ func (s *syncSource) gotStored(head mediaHead, sum chunksum.Sum) {
 
 // afterCheck tests the chunks of a range, and then calls send, or cancel if the target is to request the range again.
 func (s *syncSource) afterCheck(sector uint64, size uint32, send, cancel func()) {
-	first, end := chunkRange(sector, uint64(size/512))
+	first, end := sumcache.ChunkRange(sector, uint64(size/512))
 	var next func(chunk uint64, then func())
 	next = func(chunk uint64, then func()) {
 		for chunk < end && !s.needsCheck(chunk) {
@@ -74,10 +75,10 @@ func (s *syncSource) needsCheck(chunk uint64) bool {
 	if c.running[chunk] != nil {
 		return true
 	}
-	if s.disk.sums.history(chunk) == chunksum.Written {
+	if s.disk.sums.History(chunk) == chunksum.Written {
 		delete(c.stored, chunk)
 	}
-	return s.disk.sums.has(chunk) || c.stored[chunk] != chunksum.Sum{}
+	return s.disk.sums.Has(chunk) || c.stored[chunk] != chunksum.Sum{}
 }
 
 // checkOf returns the test of a chunk, and starts it if necessary.
@@ -122,10 +123,10 @@ func (x *chunkCheck) end(r ruling) {
 func (x *chunkCheck) start() {
 	b := x.disk
 	x.tries++
-	b.sums.lookUp(x.chunk, x.scope, func(own chunksum.Sum) {
+	b.sums.LookUp(x.chunk, x.scope.active, func(own chunksum.Sum) {
 		b.hashChunk(x.chunk, x.scope.active, x.readFailed, func(data *chunksum.Copy) {
 			x.report = chunkReport{Copy: *data, LastTry: x.tries > repairTries}
-			x.report.History = b.sums.history(x.chunk)
+			x.report.History = b.sums.History(x.chunk)
 			if x.report.History == chunksum.Unchanged {
 				x.report.Copy.Stored = own
 			}
@@ -146,7 +147,7 @@ func (x *chunkCheck) readFailed(sector uint64, size uint32, leave func()) {
 
 // provable reports whether a checksum of either node may say what the chunk should contain on this disk.
 func (x *chunkCheck) provable() bool {
-	h := x.disk.sums.history(x.chunk)
+	h := x.disk.sums.History(x.chunk)
 	return h != chunksum.Unknown && h != chunksum.Written
 }
 

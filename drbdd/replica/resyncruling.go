@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/internal/sumcache"
 )
 
 // ruling is the target's answer to a chunk that does not match its checksum on the source. The values are part of the
@@ -31,7 +32,7 @@ const saveRetry = 10 * time.Second
 
 // disputes reports whether a request touches a disputed chunk.
 func (c *targetCheck) disputes(x *rsBlock) bool {
-	for chunk, end := chunkRange(x.sector, uint64(x.size/512)); chunk < end; chunk++ {
+	for chunk, end := sumcache.ChunkRange(x.sector, uint64(x.size/512)); chunk < end; chunk++ {
 		if c.disputed.Has(chunk) {
 			return true
 		}
@@ -42,11 +43,11 @@ func (c *targetCheck) disputes(x *rsBlock) bool {
 // offerSums sends the checksums that a request touches, from a chunk on, and then the request.
 func (t *syncTarget) offerSums(x *rsBlock, chunk uint64) {
 	v := t.v
-	if _, end := chunkRange(x.sector, uint64(x.size/512)); chunk == end || !v.peer.histories {
+	if _, end := sumcache.ChunkRange(x.sector, uint64(x.size/512)); chunk == end || !v.peer.histories {
 		t.requestBlock(x)
 		return
 	}
-	t.disk.sums.lookUp(chunk, t.scope, func(sum chunksum.Sum) {
+	t.disk.sums.LookUp(chunk, t.scope.active, func(sum chunksum.Sum) {
 		if sum != (chunksum.Sum{}) && !t.check.confirmed.Has(chunk) {
 			v.sendMedia(v.chunkHead(mediaStored, 0, chunk), sum)
 		}
@@ -89,11 +90,11 @@ func (v *volume) gotDispute(head mediaHead, source *chunkReport) {
 		return // The source learns that the resync has ended.
 	}
 	b := t.disk
-	b.sums.lookUp(chunk, t.scope, func(own chunksum.Sum) {
+	b.sums.LookUp(chunk, t.scope.active, func(own chunksum.Sum) {
 		rule := func(data *chunksum.Copy) {
 			report := &chunkReport{Copy: *data}
-			report.History = b.sums.history(chunk)
-			if report.History == chunksum.Unchanged || source.History != chunksum.Unchanged && b.sums.usesExpired(chunk) {
+			report.History = b.sums.History(chunk)
+			if report.History == chunksum.Unchanged || source.History != chunksum.Unchanged && b.sums.UsesExpired(chunk) {
 				report.Copy.Stored = own
 			}
 			t.rule(chunk, source, report, func(r ruling) {
@@ -138,7 +139,7 @@ func (t *syncTarget) rule(chunk uint64, source, own *chunkReport, answer func(ru
 		// The difference may be a write that was in flight. Applications can come to rely on it, so both disks need it.
 		t.saveAndCopy(chunk, wrong, &source.Copy, answer)
 	default:
-		if b.sums.history(chunk) == own.History { // Otherwise a write has arrived, and the source ignores the ruling too.
+		if b.sums.History(chunk) == own.History { // Otherwise a write has arrived, and the source ignores the ruling too.
 			b.keepBoth(chunk, wrong)
 		}
 		answer(ruleKeep)

@@ -124,7 +124,7 @@ func (v *volume) beSource(x uint64, from wire.ConnState, cause resyncCause) {
 	s := &syncSource{resync: newResync(v), newStorage: from == wire.Connected, fromAhead: from == wire.Ahead}
 	v.source = s
 	if v.dsk.invalidatedTarget(v.st.PDisk) {
-		v.dsk.sums.giveUp(false)
+		v.dsk.sums.GiveUp(false)
 	}
 	// The target was in sync and nothing that it said shows that it knows better: one that asked for a full sync
 	// keeps a good disk if our consent gets lost.
@@ -217,7 +217,7 @@ func (v *volume) gotSyncUUID(x uint64) {
 		b.meta.SetUUIDs(own)
 		v.logUUIDs("updated sync UUID")
 		if b.invalidatedTarget(v.st.Disk) {
-			b.sums.giveUp(true)
+			b.sums.GiveUp(true)
 		}
 		t := newSyncTarget(v)
 		if rc := v.apply(state.Join(state.SetConn(wire.SyncTarget), state.SetDisk(wire.Inconsistent)), true); !rc.Ok() {

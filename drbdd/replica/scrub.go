@@ -107,7 +107,7 @@ func (s *scrub) announce() { s.v.sendMedia(mediaHead{Kind: mediaProgress}, s.pro
 
 func (s *scrub) save() {
 	s.savedAt = s.v.r.sched.Now()
-	s.b.sums.store()
+	s.b.sums.Store()
 	s.b.meta.SyncSuperSoon()
 }
 

@@ -60,7 +60,7 @@ func (c *comparison) begin(locked func()) bool {
 	if sector != c.head.Sector || size != c.head.Size || size == 0 || len(s.comparisons) >= batchChunks {
 		return false
 	}
-	if !mirrored(v.st) || !s.progress.running() || s.b.media.repairing(first, chunksum.Blocks) || !s.b.sums.ready(c.chunk()) {
+	if !mirrored(v.st) || !s.progress.running() || s.b.media.repairing(first, chunksum.Blocks) || !s.b.sums.Ready(c.chunk()) {
 		return false
 	}
 	c.lock, c.appSectors = rangelock.Read(sector, size), v.app.sectors
@@ -135,12 +135,12 @@ func (c *comparison) unreadable(sector uint64, size uint32, leave func()) {
 
 func (c *comparison) report(report *chunkReport) {
 	s, v := c.s, c.s.v
-	report.Copy.Stored = s.b.sums.get(c.chunk())
+	report.Copy.Stored = s.b.sums.Get(c.chunk())
 	report.Repaired, s.repaired = s.repaired, 0
 	report.Busy = v.app.sectors != c.appSectors || v.count.Application > 0
 	report.OutOfSync = s.b.meta.Bitmap().CountRange(c.head.Sector/8, chunksum.Blocks) > 0
 	report.LastTry = c.repairs >= repairTries || !v.peer.histories // drbdd 0.2.0 would correct its disk without a proof
-	report.History, report.Counted = s.b.sums.history(c.chunk()), s.batch != nil && s.batch.counted
+	report.History, report.Counted = s.b.sums.History(c.chunk()), s.batch != nil && s.batch.counted
 	c.here = report
 	if c.send(mediaReport, report); s.leads() {
 		s.progress.Current.Repaired += report.Repaired
@@ -222,7 +222,7 @@ func (c *comparison) apply(verdict chunksum.Verdict) (found ScrubResult) {
 		v.logf(Alert, "scrub: sector %d+%d is equal on both disks, but has changed without a write; check the files there", c.head.Sector, c.head.Size/512)
 	}
 	if verdict.Agreed != (chunksum.Sum{}) {
-		b.sums.put(c.chunk(), verdict.Agreed)
+		b.sums.Put(c.chunk(), verdict.Agreed)
 	}
 	return found
 }

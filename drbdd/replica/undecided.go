@@ -117,7 +117,7 @@ func (b *backing) forget(first, n uint64) uint64 {
 // forgetAll is for commands that replace a whole disk, or declare both disks to be equal.
 func (b *backing) forgetAll() {
 	b.forget(0, b.meta.Bitmap().Bits())
-	b.sums.forgetAll()
+	b.sums.ForgetAll()
 }
 
 // delaysWrite is called right before a write of an application goes to the disk. If the super block may protect one of

@@ -20,7 +20,7 @@ var pure = []string{
 	"heartbeatd/internal/backup", "heartbeatd/internal/announce", "heartbeatd/internal/announce/tsigkey", "heartbeatd/internal/seal",
 	"heartbeatd/internal/plan",
 	"heartbeatd/internal/status/problem", "heartbeatd/internal/status/notstarted", "heartbeatd/internal/admin/design", "heartbeatd/internal/admin/files", "heartbeatd/internal/needs", "heartbeatd/internal/status/proof",
-	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/rate", "drbdd/replica/size", "drbdd/replica/internal/actlog", "drbdd/replica/internal/currency", "drbdd/replica/internal/invariants", "drbdd/replica/internal/lag", "drbdd/replica/internal/metastore", "drbdd/replica/internal/pace", "drbdd/replica/internal/rangelock", "drbdd/replica/internal/sched", "drbdd/internal/chunksum", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "drbdd/verbatim", "drbdd/config",
+	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/rate", "drbdd/replica/size", "drbdd/replica/internal/actlog", "drbdd/replica/internal/currency", "drbdd/replica/internal/invariants", "drbdd/replica/internal/lag", "drbdd/replica/internal/metastore", "drbdd/replica/internal/pace", "drbdd/replica/internal/rangelock", "drbdd/replica/internal/sched", "drbdd/replica/internal/sumcache", "drbdd/internal/chunksum", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "drbdd/verbatim", "drbdd/config",
 	"internal/filetext", "internal/metrics", "internal/random", "internal/redact", "internal/sim", "internal/wording",
 }
 
