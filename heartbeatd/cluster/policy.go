@@ -27,7 +27,8 @@ func (n *Node) initPolicy(saved policy.Saved) {
 	case cfg.NoResources:
 		n.policy.Policy = unmanaged.New(n.roster, outlet{n})
 	case len(cfg.Nodes) <= 2 && cfg.AutoFailback == model.FailbackLegacy:
-		n.policy.Policy = legacy.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.votes, n.failover, n.gate, outlet{n})
+		n.policy.Policy = legacy.New(legacy.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
+			Reports: n.reports, Votes: n.votes, Failover: n.failover, Gate: n.gate, Out: outlet{n}})
 	case len(cfg.Nodes) > 2, len(cfg.Nodes) == 2 && (saved.PerGroup || cfg.PerGroup && saved.Held == model.HoldNone):
 		n.usePerGroup().Restore(saved)
 	default:
@@ -36,15 +37,17 @@ func (n *Node) initPolicy(saved policy.Saved) {
 }
 
 func (n *Node) useClassic() *classic.Policy {
-	p := classic.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.votes, n.storage, n.failover, n.gate,
-		n.fitness, n.carriers, n.services, outlet{n})
+	p := classic.New(classic.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups, Reports: n.reports,
+		Votes: n.votes, Storage: n.storage, Failover: n.failover, Gate: n.gate, Fitness: n.fitness, Carriers: n.carriers, Services: n.services,
+		Out: outlet{n}})
 	n.policy.Policy = p
 	return p
 }
 
 func (n *Node) usePerGroup() *pergroup.Policy {
-	p := pergroup.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.votes, n.storage, n.failover, n.gate,
-		n.fitness, n.carriers, n.clones, &n.dice, n.services, outlet{n})
+	p := pergroup.New(pergroup.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups, Votes: n.votes,
+		Storage: n.storage, Failover: n.failover, Gate: n.gate, Fitness: n.fitness, Carriers: n.carriers, Clones: n.clones, Dice: &n.dice,
+		Services: n.services, Out: outlet{n}})
 	n.policy.Policy = p
 	return p
 }

@@ -77,20 +77,32 @@ func (n *Node) wire(cfg *Config) {
 	n.log = eventlog.New(n.clock, func(level model.Level, text string) { n.do(Log{Level: Level(level), Text: text}) })
 	n.life = lifecycle.New(n.cfg)
 	n.initMechanisms(cfg)
-	n.roster = roster.New(n.cfg, n.clock, n.log, n.life, n.transport, cfg.Known)
-	n.links = links.New(n.cfg, n.clock, n.log, n.roster, n.carriers, n.ipfail, n.linkHealth, outlet{n})
-	n.groups = groups.New(n.cfg, n.clock, n.log, n.life, n.roster, n.policy)
+	n.roster = roster.New(roster.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Endpoint: n.transport, Generations: cfg.Known})
+	n.links = links.New(links.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Roster: n.roster, Carriers: n.carriers, Ipfail: n.ipfail,
+		LinkHealth: n.linkHealth, Out: outlet{n}})
+	n.groups = groups.New(groups.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Policy: n.policy})
 	n.clientnet = clientnet.New(n.cfg, n.clock, n.roster, n.groups, n.carriers)
-	n.reports = reports.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.holdings, n.strays, n.policy)
-	n.votes = votes.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.clones, n.counter, n.transport, n.witness, n.policy, outlet{n})
-	n.storage = storage.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.clientnet, n.votes, n.counter, n.witness, n.policy, outlet{n})
-	n.selfstop = selfstop.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.votes, n.storage, n.services, n.witness, outlet{n})
-	n.election = election.New(n.cfg, n.clock, n.life, n.roster, n.groups, n.clientnet, n.votes, n.storage, n.selfstop, n.clones, n.witness)
-	n.failover = failover.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.clientnet, n.reports, n.votes, n.storage, n.witness, n.policy, outlet{n})
-	n.gate = gate.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.votes, n.storage, n.failover, n.holdings, n.policy)
-	n.fitness = fitness.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.storage, n.carriers, n.files, n.services, outlet{n})
-	n.recovery = recovery.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.clientnet, n.storage, n.selfstop, n.gate, n.fitness, n.carriers, n.failedOps, n.ipfail, n.services, n.policy, outlet{n})
-	n.edits = edits.New(n.cfg, n.clock, n.log, n.life, n.roster, n.groups, n.reports, n.selfstop, n.gate, n.recovery, n.holdings, n.strays, n.policy)
+	n.reports = reports.New(reports.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
+		Holdings: n.holdings, Strays: n.strays, Policy: n.policy})
+	n.votes = votes.New(votes.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups, Reports: n.reports,
+		Clones: n.clones, Counter: n.counter, Transport: n.transport, Witness: n.witness, Policy: n.policy, Out: outlet{n}})
+	n.storage = storage.New(storage.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
+		ClientNet: n.clientnet, Votes: n.votes, Counter: n.counter, Witness: n.witness, Policy: n.policy, Out: outlet{n}})
+	n.selfstop = selfstop.New(selfstop.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
+		Votes: n.votes, Storage: n.storage, Services: n.services, Witness: n.witness, Out: outlet{n}})
+	n.election = election.New(election.Deps{Conf: n.cfg, Clock: n.clock, Life: n.life, Roster: n.roster, Groups: n.groups, ClientNet: n.clientnet,
+		Votes: n.votes, Storage: n.storage, SelfStop: n.selfstop, Clones: n.clones, Witness: n.witness})
+	n.failover = failover.New(failover.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
+		ClientNet: n.clientnet, Reports: n.reports, Votes: n.votes, Storage: n.storage, Witness: n.witness, Policy: n.policy, Out: outlet{n}})
+	n.gate = gate.New(gate.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups, Reports: n.reports,
+		Votes: n.votes, Storage: n.storage, Failover: n.failover, Holdings: n.holdings, Policy: n.policy})
+	n.fitness = fitness.New(fitness.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
+		Reports: n.reports, Storage: n.storage, Carriers: n.carriers, Files: n.files, Services: n.services, Out: outlet{n}})
+	n.recovery = recovery.New(recovery.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
+		ClientNet: n.clientnet, Storage: n.storage, SelfStop: n.selfstop, Gate: n.gate, Fitness: n.fitness, Carriers: n.carriers,
+		FailedOps: n.failedOps, Ipfail: n.ipfail, Services: n.services, Policy: n.policy, Out: outlet{n}})
+	n.edits = edits.New(edits.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups, Reports: n.reports,
+		SelfStop: n.selfstop, Gate: n.gate, Recovery: n.recovery, Holdings: n.holdings, Strays: n.strays, Policy: n.policy})
 }
 
 func (n *Node) initMechanisms(cfg *Config) {

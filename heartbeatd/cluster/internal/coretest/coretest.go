@@ -55,14 +55,18 @@ func New(nodes int) *Rig {
 	r := &Rig{Config: cfg, Clock: &model.Clock{Now: now, Started: now}, Life: lifecycle.New(cfg)}
 	above, log, counter := stub{rig: r}, eventlog.New(r.Clock, func(model.Level, string) {}), statecount.New(0)
 	endpoint, witness := transport.New(transport.Config{}, new(random.Source), nil), witnessclient.New(witnessclient.Config{}, quorum.Mind{}, nil, nil, nil)
-	r.Roster = roster.New(cfg, r.Clock, log, r.Life, endpoint, nil)
-	r.Groups = groups.New(cfg, r.Clock, log, r.Life, r.Roster, above)
+	r.Roster = roster.New(roster.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Endpoint: endpoint})
+	r.Groups = groups.New(groups.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Policy: above})
 	clients := clientnet.New(cfg, r.Clock, r.Roster, r.Groups, carrier.New(cfg.Layout, cfg.Keepalive, nil, nil))
-	exchange := reports.New(cfg, r.Clock, log, r.Life, r.Roster, r.Groups, nil, nil, above)
-	r.Votes = votes.New(cfg, r.Clock, log, r.Life, r.Roster, r.Groups, exchange, clone.New(cfg.Layout, clone.Config{}, nil, nil), counter, endpoint, witness, above, above)
-	r.Storage = storage.New(cfg, r.Clock, log, r.Life, r.Roster, r.Groups, clients, r.Votes, counter, witness, above, nil)
-	r.Failover = failover.New(cfg, r.Clock, log, r.Life, r.Roster, r.Groups, clients, exchange, r.Votes, r.Storage, witness, above, above)
-	r.Gate = gate.New(cfg, r.Clock, log, r.Life, r.Roster, r.Groups, exchange, r.Votes, r.Storage, r.Failover, nil, above)
+	exchange := reports.New(reports.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups, Policy: above})
+	r.Votes = votes.New(votes.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups, Reports: exchange,
+		Clones: clone.New(cfg.Layout, clone.Config{}, nil, nil), Counter: counter, Transport: endpoint, Witness: witness, Policy: above, Out: above})
+	r.Storage = storage.New(storage.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups, ClientNet: clients,
+		Votes: r.Votes, Counter: counter, Witness: witness, Policy: above})
+	r.Failover = failover.New(failover.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups,
+		ClientNet: clients, Reports: exchange, Votes: r.Votes, Storage: r.Storage, Witness: witness, Policy: above, Out: above})
+	r.Gate = gate.New(gate.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups, Reports: exchange,
+		Votes: r.Votes, Storage: r.Storage, Failover: r.Failover, Policy: above})
 	r.Life.Joined, r.Peer = true, r.Roster.Other()
 	for _, p := range r.Roster.Others {
 		p.Apply(member.Heard)

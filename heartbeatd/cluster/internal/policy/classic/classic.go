@@ -70,14 +70,30 @@ type Policy struct {
 	offers map[int]uint64 // for each group that failed here, the generation of the peer that it was offered to
 }
 
+type Deps struct {
+	Conf     *settings.Config
+	Clock    *model.Clock
+	Log      *eventlog.Log
+	Life     *lifecycle.State
+	Roster   *roster.Roster
+	Groups   *groups.Table
+	Reports  *reports.Exchange
+	Votes    *votes.Tally
+	Storage  *storage.State
+	Failover *failover.Controller
+	Gate     *gate.Gate
+	Fitness  *fitness.Judge
+	Carriers *carrier.Tracker
+	Services *supervise.Supervisor
+	Out      Outlet
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, reports *reports.Exchange, votes *votes.Tally, storage *storage.State, failover *failover.Controller,
-	gate *gate.Gate, fitness *fitness.Judge, carriers *carrier.Tracker, services *supervise.Supervisor, out Outlet) *Policy {
-	return &Policy{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, reports: reports,
-		votes: votes, storage: storage, failover: failover, gate: gate, fitness: fitness, carriers: carriers, services: services,
-		out:   out,
-		other: roster.Other(), offers: map[int]uint64{}}
+func New(d Deps) *Policy {
+	return &Policy{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, reports: d.Reports,
+		votes: d.Votes, storage: d.Storage, failover: d.Failover, gate: d.Gate, fitness: d.Fitness, carriers: d.Carriers, services: d.Services,
+		out:   d.Out,
+		other: d.Roster.Other(), offers: map[int]uint64{}}
 }
 
 // classes is what this node holds of the local and the foreign class.

@@ -46,12 +46,26 @@ type Applier struct {
 	policy   policy.Policy
 }
 
+type Deps struct {
+	Conf     *settings.Config
+	Clock    *model.Clock
+	Log      *eventlog.Log
+	Life     *lifecycle.State
+	Roster   *roster.Roster
+	Groups   *groups.Table
+	Reports  *reports.Exchange
+	SelfStop *selfstop.Guard
+	Gate     *gate.Gate
+	Recovery *recovery.Rules
+	Holdings *holdings.Exchange
+	Strays   *stray.Finder
+	Policy   policy.Policy
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, reports *reports.Exchange, selfstop *selfstop.Guard, gate *gate.Gate, recovery *recovery.Rules,
-	holdings *holdings.Exchange, strays *stray.Finder, policy policy.Policy) *Applier {
-	return &Applier{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, reports: reports,
-		selfstop: selfstop, gate: gate, recovery: recovery, holdings: holdings, strays: strays, policy: policy}
+func New(d Deps) *Applier {
+	return &Applier{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, reports: d.Reports,
+		selfstop: d.SelfStop, gate: d.Gate, recovery: d.Recovery, holdings: d.Holdings, strays: d.Strays, policy: d.Policy}
 }
 
 // Change is what a reload has changed in haresources. The fields are those of cluster.Saved.

@@ -42,12 +42,25 @@ type Judge struct {
 	out      Outlet
 }
 
+type Deps struct {
+	Conf     *settings.Config
+	Clock    *model.Clock
+	Log      *eventlog.Log
+	Life     *lifecycle.State
+	Roster   *roster.Roster
+	Groups   *groups.Table
+	Reports  *reports.Exchange
+	Storage  *storage.State
+	Carriers *carrier.Tracker
+	Files    *filecompare.Comparer
+	Services *supervise.Supervisor
+	Out      Outlet
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, reports *reports.Exchange, storage *storage.State, carriers *carrier.Tracker, files *filecompare.Comparer,
-	services *supervise.Supervisor, out Outlet) *Judge {
-	return &Judge{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, reports: reports,
-		storage: storage, carriers: carriers, files: files, services: services, out: out}
+func New(d Deps) *Judge {
+	return &Judge{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, reports: d.Reports,
+		storage: d.Storage, carriers: d.Carriers, files: d.Files, services: d.Services, out: d.Out}
 }
 
 // Grade is how well a node can serve a group. A failover after a failed check or a lost carrier avoids an Unfit node. A failback

@@ -51,13 +51,25 @@ type Policy struct {
 	parted bool              // the peer returned from a partition while this node was in maintenance mode
 }
 
+type Deps struct {
+	Conf     *settings.Config
+	Clock    *model.Clock
+	Log      *eventlog.Log
+	Life     *lifecycle.State
+	Roster   *roster.Roster
+	Groups   *groups.Table
+	Reports  *reports.Exchange
+	Votes    *votes.Tally
+	Failover *failover.Controller
+	Gate     *gate.Gate
+	Out      Outlet
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, reports *reports.Exchange, votes *votes.Tally, failover *failover.Controller, gate *gate.Gate,
-	out Outlet) *Policy {
-	return &Policy{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, reports: reports,
-		votes: votes, failover: failover, gate: gate, out: out,
-		other: roster.Other(), asking: map[int]time.Time{}, giving: map[int]bool{}}
+func New(d Deps) *Policy {
+	return &Policy{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, reports: d.Reports,
+		votes: d.Votes, failover: d.Failover, gate: d.Gate, out: d.Out,
+		other: d.Roster.Other(), asking: map[int]time.Time{}, giving: map[int]bool{}}
 }
 
 const legacyAskAgain = 10 * time.Second

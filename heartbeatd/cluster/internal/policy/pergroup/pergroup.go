@@ -80,15 +80,31 @@ type Policy struct {
 	sentFences [2]string    // and this fenceReport.
 }
 
+type Deps struct {
+	Conf     *settings.Config
+	Clock    *model.Clock
+	Log      *eventlog.Log
+	Life     *lifecycle.State
+	Roster   *roster.Roster
+	Groups   *groups.Table
+	Votes    *votes.Tally
+	Storage  *storage.State
+	Failover *failover.Controller
+	Gate     *gate.Gate
+	Fitness  *fitness.Judge
+	Carriers *carrier.Tracker
+	Clones   *clone.Detector
+	Dice     *random.Source
+	Services *supervise.Supervisor
+	Out      Outlet
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, votes *votes.Tally, storage *storage.State, failover *failover.Controller, gate *gate.Gate,
-	fitness *fitness.Judge, carriers *carrier.Tracker, clones *clone.Detector, dice *random.Source, services *supervise.Supervisor,
-	out Outlet) *Policy {
-	k := &Policy{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, votes: votes,
-		storage: storage, failover: failover, gate: gate, fitness: fitness, carriers: carriers, clones: clones, dice: dice,
-		services: services, out: out,
-		index: map[string]int{}, placed: make([]group, len(cfg.Groups))}
+func New(d Deps) *Policy {
+	k := &Policy{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, votes: d.Votes,
+		storage: d.Storage, failover: d.Failover, gate: d.Gate, fitness: d.Fitness, carriers: d.Carriers, clones: d.Clones, dice: d.Dice,
+		services: d.Services, out: d.Out,
+		index: map[string]int{}, placed: make([]group, len(d.Conf.Groups))}
 	k.nameGroups()
 	return k
 }

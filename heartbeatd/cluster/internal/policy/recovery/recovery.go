@@ -57,14 +57,31 @@ type Rules struct {
 	out       Outlet
 }
 
+type Deps struct {
+	Conf      *settings.Config
+	Clock     *model.Clock
+	Log       *eventlog.Log
+	Life      *lifecycle.State
+	Roster    *roster.Roster
+	Groups    *groups.Table
+	ClientNet *clientnet.Network
+	Storage   *storage.State
+	SelfStop  *selfstop.Guard
+	Gate      *gate.Gate
+	Fitness   *fitness.Judge
+	Carriers  *carrier.Tracker
+	FailedOps *failedops.Record
+	Ipfail    *ipfail.Client
+	Services  *supervise.Supervisor
+	Policy    policy.Policy
+	Out       Outlet
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, clientnet *clientnet.Network, storage *storage.State, selfstop *selfstop.Guard, gate *gate.Gate,
-	fitness *fitness.Judge, carriers *carrier.Tracker, failedOps *failedops.Record, ipfail *ipfail.Client, services *supervise.Supervisor,
-	policy policy.Policy, out Outlet) *Rules {
-	return &Rules{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, clientnet: clientnet,
-		storage: storage, selfstop: selfstop, gate: gate, fitness: fitness, carriers: carriers, failedOps: failedOps, ipfail: ipfail,
-		services: services, policy: policy, out: out}
+func New(d Deps) *Rules {
+	return &Rules{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, clientnet: d.ClientNet,
+		storage: d.Storage, selfstop: d.SelfStop, gate: d.Gate, fitness: d.Fitness, carriers: d.Carriers, failedOps: d.FailedOps, ipfail: d.Ipfail,
+		services: d.Services, policy: d.Policy, out: d.Out}
 }
 
 func (rr *Rules) Keeps(g int) bool {

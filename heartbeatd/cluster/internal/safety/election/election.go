@@ -37,12 +37,24 @@ type Voter struct {
 	witness   *witnessclient.Client
 }
 
+type Deps struct {
+	Conf      *settings.Config
+	Clock     *model.Clock
+	Life      *lifecycle.State
+	Roster    *roster.Roster
+	Groups    *groups.Table
+	ClientNet *clientnet.Network
+	Votes     *votes.Tally
+	Storage   *storage.State
+	SelfStop  *selfstop.Guard
+	Clones    *clone.Detector
+	Witness   *witnessclient.Client
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, life *lifecycle.State, roster *roster.Roster, groups *groups.Table,
-	clientnet *clientnet.Network, votes *votes.Tally, storage *storage.State, selfstop *selfstop.Guard, clones *clone.Detector,
-	witness *witnessclient.Client) *Voter {
-	return &Voter{cfg: cfg, clock: clock, life: life, roster: roster, groups: groups, clientnet: clientnet, votes: votes,
-		storage: storage, selfstop: selfstop, clones: clones, witness: witness}
+func New(d Deps) *Voter {
+	return &Voter{cfg: d.Conf, clock: d.Clock, life: d.Life, roster: d.Roster, groups: d.Groups, clientnet: d.ClientNet, votes: d.Votes,
+		storage: d.Storage, selfstop: d.SelfStop, clones: d.Clones, witness: d.Witness}
 }
 
 // Timers advances the agreement with the peer, polls the witness, and persists the quorum state.

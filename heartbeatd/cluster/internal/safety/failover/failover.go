@@ -96,15 +96,29 @@ type Controller struct {
 	out       Outlet
 }
 
+type Deps struct {
+	Conf      *settings.Config
+	Clock     *model.Clock
+	Log       *eventlog.Log
+	Life      *lifecycle.State
+	Roster    *roster.Roster
+	Groups    *groups.Table
+	ClientNet *clientnet.Network
+	Reports   *reports.Exchange
+	Votes     *votes.Tally
+	Storage   *storage.State
+	Witness   *witnessclient.Client
+	Policy    Policy
+	Out       Outlet
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, clientnet *clientnet.Network, reports *reports.Exchange, votes *votes.Tally, storage *storage.State,
-	witness *witnessclient.Client, policy Policy, out Outlet) *Controller {
-	for _, p := range roster.Others {
-		p.Fencing.Target = fencing.NewTarget(p.Name, out)
+func New(d Deps) *Controller {
+	for _, p := range d.Roster.Others {
+		p.Fencing.Target = fencing.NewTarget(p.Name, d.Out)
 	}
-	return &Controller{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, clientnet: clientnet,
-		reports: reports, votes: votes, storage: storage, witness: witness, policy: policy, out: out}
+	return &Controller{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, clientnet: d.ClientNet,
+		reports: d.Reports, votes: d.Votes, storage: d.Storage, witness: d.Witness, policy: d.Policy, out: d.Out}
 }
 
 func (f *Controller) Evidence(p *roster.Peer) arbiter.Failover {

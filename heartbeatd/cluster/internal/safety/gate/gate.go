@@ -72,12 +72,25 @@ type Gate struct {
 	policy   Policy
 }
 
+type Deps struct {
+	Conf     *settings.Config
+	Clock    *model.Clock
+	Log      *eventlog.Log
+	Life     *lifecycle.State
+	Roster   *roster.Roster
+	Groups   *groups.Table
+	Reports  *reports.Exchange
+	Votes    *votes.Tally
+	Storage  *storage.State
+	Failover *failover.Controller
+	Holdings *holdings.Exchange
+	Policy   Policy
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, reports *reports.Exchange, votes *votes.Tally, storage *storage.State, failover *failover.Controller,
-	holdings *holdings.Exchange, policy Policy) *Gate {
-	return &Gate{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, reports: reports,
-		votes: votes, storage: storage, failover: failover, holdings: holdings, policy: policy, explained: make([]explanation, len(cfg.Groups))}
+func New(d Deps) *Gate {
+	return &Gate{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, reports: d.Reports,
+		votes: d.Votes, storage: d.Storage, failover: d.Failover, holdings: d.Holdings, policy: d.Policy, explained: make([]explanation, len(d.Conf.Groups))}
 }
 
 // explanation is what the gate remembers of one group.

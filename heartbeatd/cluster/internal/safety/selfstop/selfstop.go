@@ -68,12 +68,24 @@ type Guard struct {
 	out      Outlet
 }
 
+type Deps struct {
+	Conf     *settings.Config
+	Clock    *model.Clock
+	Log      *eventlog.Log
+	Life     *lifecycle.State
+	Roster   *roster.Roster
+	Groups   *groups.Table
+	Votes    *votes.Tally
+	Storage  *storage.State
+	Services *supervise.Supervisor
+	Witness  *witnessclient.Client
+	Out      Outlet
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, votes *votes.Tally, storage *storage.State, services *supervise.Supervisor, witness *witnessclient.Client,
-	out Outlet) *Guard {
-	return &Guard{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, votes: votes,
-		storage: storage, services: services, witness: witness, out: out}
+func New(d Deps) *Guard {
+	return &Guard{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, votes: d.Votes,
+		storage: d.Storage, services: d.Services, witness: d.Witness, out: d.Out}
 }
 
 func (sg *Guard) evidence() arbiter.Stop {

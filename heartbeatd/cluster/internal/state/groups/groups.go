@@ -37,11 +37,19 @@ type Table struct {
 	policy Policy
 }
 
+type Deps struct {
+	Conf   *settings.Config
+	Clock  *model.Clock
+	Log    *eventlog.Log
+	Life   *lifecycle.State
+	Roster *roster.Roster
+	Policy Policy
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	policy Policy) *Table {
-	return &Table{cfg: cfg, clock: clock, log: log, life: life, roster: roster, policy: policy,
-		Here: make([]Group, len(cfg.Groups)), Jobs: Queue{counts: map[int]int{}}}
+func New(d Deps) *Table {
+	return &Table{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, policy: d.Policy,
+		Here: make([]Group, len(d.Conf.Groups)), Jobs: Queue{counts: map[int]int{}}}
 }
 
 // Group is the state of one group on this node. Change State only through Set or SetState.

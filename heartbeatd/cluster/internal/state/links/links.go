@@ -38,16 +38,26 @@ type Monitor struct {
 	out        Outlet
 }
 
+type Deps struct {
+	Conf       *settings.Config
+	Clock      *model.Clock
+	Log        *eventlog.Log
+	Roster     *roster.Roster
+	Carriers   *carrier.Tracker
+	Ipfail     *ipfail.Client
+	LinkHealth *linkhealth.Tracker
+	Out        Outlet
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, roster *roster.Roster, carriers *carrier.Tracker,
-	ipfail *ipfail.Client, linkHealth *linkhealth.Tracker, out Outlet) *Monitor {
-	for _, p := range slices.Concat(roster.Nodes, roster.Pings) {
+func New(d Deps) *Monitor {
+	for _, p := range slices.Concat(d.Roster.Nodes, d.Roster.Pings) {
 		for i := range p.Links {
-			p.Links[i].Health = linkHealth.Add(p.Name, p.Links[i].Name)
+			p.Links[i].Health = d.LinkHealth.Add(p.Name, p.Links[i].Name)
 		}
 	}
-	return &Monitor{cfg: cfg, clock: clock, log: log, roster: roster, carriers: carriers, ipfail: ipfail, linkHealth: linkHealth,
-		out: out}
+	return &Monitor{cfg: d.Conf, clock: d.Clock, log: d.Log, roster: d.Roster, carriers: d.Carriers, ipfail: d.Ipfail, linkHealth: d.LinkHealth,
+		out: d.Out}
 }
 
 // maxPeerAddrs bounds Config.PeerAddrs. The oldest address is dropped first.

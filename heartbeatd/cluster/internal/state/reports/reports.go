@@ -44,11 +44,22 @@ type Exchange struct {
 	policy   Policy
 }
 
+type Deps struct {
+	Conf     *settings.Config
+	Clock    *model.Clock
+	Log      *eventlog.Log
+	Life     *lifecycle.State
+	Roster   *roster.Roster
+	Groups   *groups.Table
+	Holdings *holdings.Exchange
+	Strays   *stray.Finder
+	Policy   Policy
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, holdings *holdings.Exchange, strays *stray.Finder, policy Policy) *Exchange {
-	return &Exchange{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, holdings: holdings,
-		strays: strays, policy: policy}
+func New(d Deps) *Exchange {
+	return &Exchange{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, holdings: d.Holdings,
+		strays: d.Strays, policy: d.Policy}
 }
 
 const (

@@ -38,11 +38,21 @@ type Roster struct {
 	life  *lifecycle.State
 }
 
-// New returns a roster in which no peer has been heard. generations has those that an earlier incarnation has stored.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, endpoint *transport.Endpoint, generations map[string]uint64) *Roster {
-	r := &Roster{ByName: map[string]*Peer{}, cfg: cfg, clock: clock, log: log, life: life}
+type Deps struct {
+	Conf        *settings.Config
+	Clock       *model.Clock
+	Log         *eventlog.Log
+	Life        *lifecycle.State
+	Endpoint    *transport.Endpoint
+	Generations map[string]uint64 // An earlier incarnation has stored these.
+}
+
+// New returns a roster in which no peer has been heard.
+func New(d Deps) *Roster {
+	cfg := d.Conf
+	r := &Roster{ByName: map[string]*Peer{}, cfg: cfg, clock: d.Clock, log: d.Log, life: d.Life}
 	for i, name := range cfg.Nodes {
-		p := &Peer{Name: name, Index: i, Peer: endpoint.NewPeer(name, generations[name])}
+		p := &Peer{Name: name, Index: i, Peer: d.Endpoint.NewPeer(name, d.Generations[name])}
 		for _, l := range cfg.Links {
 			p.Links = append(p.Links, Link{Name: l})
 		}
@@ -61,7 +71,7 @@ func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *life
 		panic("cluster: own node is not among the nodes")
 	}
 	for i, g := range cfg.Ping {
-		p := &Peer{Name: g.Name, Index: len(cfg.Nodes) + i, Peer: endpoint.NewPeer(g.Name, 0)}
+		p := &Peer{Name: g.Name, Index: len(cfg.Nodes) + i, Peer: d.Endpoint.NewPeer(g.Name, 0)}
 		p.Ping, p.Status = true, model.StatusDead
 		p.Links = []Link{{Name: g.Name}}
 		r.Pings = append(r.Pings, p)

@@ -58,12 +58,25 @@ type State struct {
 	out       Outlet
 }
 
+type Deps struct {
+	Conf      *settings.Config
+	Clock     *model.Clock
+	Log       *eventlog.Log
+	Life      *lifecycle.State
+	Roster    *roster.Roster
+	Groups    *groups.Table
+	ClientNet *clientnet.Network
+	Votes     *votes.Tally
+	Counter   *statecount.Counter
+	Witness   *witnessclient.Client
+	Policy    Policy
+	Out       Outlet
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, clientnet *clientnet.Network, votes *votes.Tally, counter *statecount.Counter, witness *witnessclient.Client,
-	policy Policy, out Outlet) *State {
-	return &State{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, clientnet: clientnet,
-		votes: votes, counter: counter, witness: witness, policy: policy, out: out}
+func New(d Deps) *State {
+	return &State{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, clientnet: d.ClientNet,
+		votes: d.Votes, counter: d.Counter, witness: d.Witness, policy: d.Policy, out: d.Out}
 }
 
 // SoleOwner returns arbiter.Agreement.SoleOwner. A peer with a fence device could still win a group that needs no mirror.

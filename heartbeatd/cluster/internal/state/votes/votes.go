@@ -67,13 +67,27 @@ type Tally struct {
 	out       Outlet
 }
 
+type Deps struct {
+	Conf      *settings.Config
+	Clock     *model.Clock
+	Log       *eventlog.Log
+	Life      *lifecycle.State
+	Roster    *roster.Roster
+	Groups    *groups.Table
+	Reports   *reports.Exchange
+	Clones    *clone.Detector
+	Counter   *statecount.Counter
+	Transport *transport.Endpoint
+	Witness   *witnessclient.Client
+	Policy    Policy
+	Out       Outlet
+}
+
 // New returns the initial state.
-func New(cfg *settings.Config, clock *model.Clock, log *eventlog.Log, life *lifecycle.State, roster *roster.Roster,
-	groups *groups.Table, reports *reports.Exchange, clones *clone.Detector, counter *statecount.Counter, transport *transport.Endpoint,
-	witness *witnessclient.Client, policy Policy, out Outlet) *Tally {
-	return &Tally{cfg: cfg, clock: clock, log: log, life: life, roster: roster, groups: groups, reports: reports,
-		clones: clones, counter: counter, transport: transport, witness: witness, policy: policy, out: out,
-		byPeer: make([]Peer, len(cfg.Nodes)+len(cfg.Ping)), remembered: make([]Promise, len(cfg.Nodes))}
+func New(d Deps) *Tally {
+	return &Tally{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, reports: d.Reports,
+		clones: d.Clones, counter: d.Counter, transport: d.Transport, witness: d.Witness, policy: d.Policy, out: d.Out,
+		byPeer: make([]Peer, len(d.Conf.Nodes)+len(d.Conf.Ping)), remembered: make([]Promise, len(d.Conf.Nodes))}
 }
 
 // Peer is what this node knows about the quorum state of one peer.
