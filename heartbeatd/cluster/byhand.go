@@ -5,6 +5,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 )
 
 // This file answers who wants to start or stop a group without asking the cluster:
@@ -99,13 +100,13 @@ func (n *Node) queueByHand(ev ByHand, within bool) {
 		if !within {
 			n.groups.TrustOperator(ev.Groups)
 		}
-		n.gate.Start(ev.Groups, false, ended).StillWanted = func() bool {
+		n.gate.Start(ev.Groups, false, ended).OnlyIf(func() bool {
 			w, _ := n.whoseAll(ev.Groups)
 			lost = w != model.Ours && !n.cfg.Mutated(mutation.ObeyScripts)
 			return !lost
-		}
+		})
 	} else {
-		n.groups.Enqueue(model.JobKind(ev.Kind), ev.Groups, false, ended).Admit = nil // The operator also means a disabled group.
+		n.groups.Submit(groups.Job{Kind: model.JobKind(ev.Kind), Groups: ev.Groups, Done: ended}) // The operator also means a disabled group.
 	}
 	if within {
 		done(HandDone)

@@ -25,6 +25,9 @@ func (n *Node) checkInvariants() {
 }
 
 func firstViolation(n *Node) error {
+	if l := n.life; l.Stopping() && l.Reloading || !l.Stopping() && (l.Halting || l.LeavingQuorum) {
+		return fmt.Errorf("the life cycle has a flag of another phase than %d", l.Phase)
+	}
 	for _, p := range n.roster.Others {
 		if err := checkPeer(n, p); err != nil {
 			return err

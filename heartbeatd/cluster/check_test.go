@@ -22,13 +22,14 @@ func TestBrokenInvariantsAreNoticed(t *testing.T) {
 		},
 		"agent that does not run": func(_ *Node, p *roster.Peer) { f := p.RequestFence(t0); f.Running, f.ID = true, 1 },
 		"nor has a retry time":    func(_ *Node, p *roster.Peer) { p.RequestFence(t0) },
-		"stopping without a job":  func(n *Node, _ *roster.Peer) { n.groups.Here[0].SetState(model.GroupStopping) },
+		"stopping without a job":  func(n *Node, _ *roster.Peer) { n.groups.Here[0].State = model.GroupStopping },
 		"its start is deferred": func(n *Node, _ *roster.Peer) {
-			n.groups.Here[0].SetState(model.GroupRunning)
+			n.groups.Here[0].RecallRunning(nil)
 			n.groups.Here[0].Deferred = true
 		},
-		"without a fence device": func(n *Node, p *roster.Peer) { n.do(Fence{Node: p.Name}) },
-		"not the running one":    func(n *Node, _ *roster.Peer) { n.do(Run{Job: 1}) },
+		"a flag of another phase": func(n *Node, _ *roster.Peer) { n.life.Halting = true },
+		"without a fence device":  func(n *Node, p *roster.Peer) { n.do(Fence{Node: p.Name}) },
+		"not the running one":     func(n *Node, _ *roster.Peer) { n.do(Run{Job: 1}) },
 		"that is stopping": func(n *Node, _ *roster.Peer) {
 			n.life.Phase = lifecycle.Releasing
 			n.groups.Enqueue(model.Acquire, []int{0}, false, func([]int) {}) // This bypasses the gate.

@@ -73,7 +73,7 @@ func (n *Node) ipfailJoin() {
 	}
 	if n.cfg.AutoFailback == model.FailbackLegacy || n.cfg.NoResources || len(n.roster.Nodes) != 2 {
 		n.do(Log{Level: Info, Source: ipfail.Name, Text: "ipfail is disabled: it needs two nodes, resources, and auto_failback on or off"})
-		n.cfg.Ipfail = false
+		n.cfg.DisableIpfail()
 		return
 	}
 	n.clients.AnnounceJoin(ipfail.Name)

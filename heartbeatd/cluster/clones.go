@@ -57,7 +57,7 @@ func (n *Node) restartAbove(generation uint64, p *roster.Peer) {
 	}
 	n.log.Warnf("%s has seen generation %d of this node, which now has %d, as after a restore from a backup: heartbeat restarts with a higher one",
 		p.Name, generation, n.cfg.Generation)
-	n.life.Exiting = true
+	n.life.Exit()
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.log.Infof("Performing heartbeat restart exec.")
@@ -68,12 +68,13 @@ func (n *Node) restartAbove(generation uint64, p *roster.Peer) {
 // that keep it visible as a clone. It stays withdrawn until heartbeat is restarted, even if the other machine fails, because its
 // data may be an old copy.
 func (n *Node) withdraw() {
-	n.life.Withdrawn = "another machine is running as " + n.cfg.Node + ", so this one runs no groups; shut down the clone or rename it, then restart heartbeat on " + n.cfg.Node
+	n.life.Withdraw("another machine is running as " + n.cfg.Node + ", so this one runs no groups; shut down the clone or rename it, then restart heartbeat on " + n.cfg.Node)
 	n.log.Critf("%s", n.life.Withdrawn)
 	n.failover.CancelAllFences()
 	n.groups.DropQueued()
 	if n.life.Reloading {
-		n.life.Reloading, n.shutdown.at = false, time.Time{}
+		n.life.CancelReload()
+		n.shutdown.at = time.Time{}
 	}
 	n.shutdown.postponed = n.shutdown.postponed || n.life.Stopping()
 	running := slices.DeleteFunc(n.groups.All(), func(g int) bool { return !n.groups.Here[g].State.Runs() })
@@ -84,7 +85,7 @@ func (n *Node) withdraw() {
 // withdrawnTimers replaces all other timers. The status is not sent, but it still feeds the watchdog.
 func (n *Node) withdrawnTimers() {
 	if n.clock.Due(n.roster.KeepaliveAt) {
-		n.roster.KeepaliveAt = n.clock.Now.Add(n.cfg.Keepalive)
+		n.roster.RestartHeartbeats()
 		n.sendStatus()
 		n.clones.StayVisible()
 		n.witness.StayVisible()
@@ -92,7 +93,8 @@ func (n *Node) withdrawnTimers() {
 	if !n.shutdown.postponed || !n.groups.Jobs.Idle() {
 		return
 	}
-	n.life.Exiting, n.shutdown.at = true, time.Time{}
+	n.life.Exit()
+	n.shutdown.at = time.Time{}
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.log.Infof("%s Heartbeat shutdown complete.", n.cfg.Node)

@@ -36,7 +36,8 @@ func (n *Node) dispatch(p *roster.Peer, m *message.Message) {
 			}
 		}
 		n.hearPicture(p, m)
-		_, p.Report.PlacesGroups = m.Lookup("hbd_groups")
+		_, lists := m.Lookup("hbd_groups")
+		p.ListsGroups(lists)
 		n.choosePolicy()
 		n.policy.Resource(p, m)
 		n.do(Deliver{Msg: m})

@@ -3,7 +3,6 @@ package cluster
 import (
 	"net/netip"
 	"slices"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
@@ -17,8 +16,9 @@ import (
 
 // setKeys informs the peers at once, because the next step of a key change depends on it.
 func (n *Node) setKeys(keys *message.Keys) {
-	n.cfg.Keys, n.reports.RepeatAt = keys, time.Time{}
-	n.roster.KeepaliveAt = n.clock.Now
+	n.cfg.ReplaceKeys(keys)
+	n.reports.RepeatSoon()
+	n.roster.HeartbeatSoon()
 }
 
 // RememberPeerAddrs asks the shell to persist the addresses of the peers, for Config.PeerAddrs.
@@ -66,9 +66,9 @@ func (n *Node) recallDead(s Saved) {
 	for _, p := range n.roster.Others {
 		switch lost := slices.Contains(s.Lost, p.Name); {
 		case s.Single, slices.Contains(s.Down, p.Name) && (!lost || !n.cfg.Fencing):
-			p.BeforeReload = member.Down
+			p.RecallDead(member.Down)
 		case lost:
-			p.BeforeReload = member.Lost
+			p.RecallDead(member.Lost)
 		}
 	}
 }

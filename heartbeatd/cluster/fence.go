@@ -58,7 +58,8 @@ func (n *Node) requestStop() {
 	if !n.shutdown.postponed {
 		n.log.Warnf("shutdown delayed: %s is being fenced and must not take over; the groups keep running until the fencing has ended", p.Name)
 	}
-	n.shutdown.postponed, n.life.Reloading, n.shutdown.at = true, false, time.Time{}
+	n.life.CancelReload()
+	n.shutdown.postponed, n.shutdown.at = true, time.Time{}
 }
 
 // resumeStop begins a postponed stop as soon as that is possible.

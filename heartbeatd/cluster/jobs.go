@@ -9,6 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -34,12 +35,7 @@ func (n *Node) startJob() {
 			n.drainLoop()
 			continue
 		}
-		if j.StillWanted != nil && !j.StillWanted() {
-			j.Groups = nil
-		}
-		if j.Admit != nil {
-			j.Groups = j.Admit(j.Groups)
-		}
+		j.TakeTurn()
 		switch {
 		case n.life.JobsSuspended():
 			n.groups.Skip(j)
@@ -54,26 +50,13 @@ func (n *Node) startJob() {
 }
 
 func (n *Node) runJob(j *groups.Job) {
-	n.groups.Jobs.Begin(j)
-	s := model.GroupStarting
-	if j.Kind == model.Release {
-		s = model.GroupStopping
-	}
-	for _, g := range j.Groups {
-		n.groups.Here[g].Parked = false
-		if j.Kind == model.Release && !n.groups.Here[g].State.Runs() && !n.cfg.Mutated(mutation.StopCounts) {
-			j.Empty = append(j.Empty, g)
-		}
-		if j.Kind == model.Release || n.groups.Here[g].State != model.GroupRunning {
-			n.groups.Here[g].SetState(s)
-		}
-	}
+	n.groups.Begin(j)
 	if !n.cfg.Mutated(mutation.WatchWhatMoves) && !n.cfg.Mutated(mutation.RestartUnasked) {
 		n.services.JobBegins(j.Groups)
 	}
 	n.strays.JobBegins(j.Groups)
 	if p := n.roster.Partner(); p != nil && j.Kind == model.Acquire {
-		n.votes.Of(p).Overlap.StartedAfter = p.LastReceived()
+		n.votes.Of(p).StartedAfter(p.LastReceived())
 	}
 	run := Run{Job: j.ID, Kind: JobKind(j.Kind), Groups: j.Groups, Taking: j.Failover, Direct: j.Direct, From: j.From, Only: j.Only,
 		Kill: n.services.Killable(j.Groups), Start: j.Start, Absent: n.groups.AbsentIn(j.Groups)}
@@ -91,8 +74,7 @@ func (n *Node) jobDone(ev JobDone) {
 	if j == nil {
 		return
 	}
-	n.groups.Jobs.End(j)
-	n.groups.Jobs.Exit = ev.Exit
+	n.groups.End(j, ev.Exit)
 	defer n.noteStarts(j, ev)
 	if j.Kind == model.Restore { // whatever came of it, the group runs
 		n.addresses.Restored(j.Groups[0], len(ev.Failed) == 0, ev.Reason)
@@ -105,32 +87,22 @@ func (n *Node) jobDone(ev JobDone) {
 	if n.cfg.Mutated(mutation.StuckIsReleased) && j.Kind == model.Release {
 		ev.Failed = nil
 	}
-	good, bad := model.GroupRunning, model.GroupFailed
-	switch j.Kind {
-	case model.Release:
-		good, bad = model.GroupStopped, model.GroupStuck
-	case model.Adapt:
-		bad = model.GroupRunning // what ran before goes on
-	}
 	for _, g := range j.Groups {
-		n.groups.Here[g].Set(good, "")
+		n.groups.Here[g].Succeeded(j.Kind)
 		if j.Kind != model.Adapt {
-			n.groups.Here[g].Interrupted = false
 			n.services.Completed(g)
 		}
 	}
 	for _, g := range ev.Failed {
-		if g >= 0 && g < len(n.groups.Here) {
-			n.groups.Here[g].Set(bad, ev.Reason)
-			n.groups.Here[g].Failed = groups.Failure{At: n.clock.Now, Reason: ev.Reason}
-			if bad == model.GroupFailed && !n.life.Halting { // A cancelled promotion must not count against this node.
-				n.services.StartFailed(g)
-				n.groups.Here[g].Retry.Failed(n.clock.Now)
-			}
+		if g < 0 || g >= len(n.groups.Here) {
+			continue
+		}
+		if counts := n.groups.Failed(g, j.Kind, ev.Reason); counts {
+			n.services.StartFailed(g)
 		}
 	}
 	for _, g := range ev.Stuck {
-		n.groups.Here[g].Set(model.GroupStuck, ev.Reason)
+		n.groups.Here[g].StopFailed(ev.Reason)
 	}
 	for _, p := range ev.Parts {
 		n.services.StartedInPart(p.Group, p.From, ev.Reason)
@@ -143,22 +115,22 @@ func (n *Node) jobDone(ev JobDone) {
 // initHere takes over the groups that run already.
 func (n *Node) initHere(saved Saved) {
 	for i, g := range n.cfg.Groups {
-		if saved.Lines != nil && saved.Lines[i].Parked {
-			n.groups.Here[i].Parked = true
-		} else if saved.Lines != nil && saved.Lines[i].Stopped {
+		var line plan.LineState
+		if saved.Lines != nil {
+			line = saved.Lines[i]
+		}
+		if line.Parked {
+			n.groups.Here[i].Park()
+		} else if line.Stopped {
 			n.groups.StoppedByHand([]int{i})
 		}
 		if !importSaved(saved).Runs(i, g.Key) || n.cfg.NoResources {
 			continue
 		}
-		n.groups.Here[i].Set(model.GroupRunning, "")
-		if saved.Lines != nil {
-			n.groups.Here[i].Absent = slices.Clone(saved.Lines[i].Absent)
-		}
+		n.groups.Here[i].RecallRunning(slices.Clone(line.Absent))
 		for _, s := range saved.Stuck {
 			if s.Group == g.Key {
-				n.groups.Here[i].Set(model.GroupStuck, s.Reason)
-				n.groups.Here[i].Failed = groups.Failure{At: s.Time, Reason: s.Reason}
+				n.groups.Here[i].RecallFailedStop(groups.Failure{At: s.Time, Reason: s.Reason})
 			}
 		}
 	}
@@ -179,8 +151,7 @@ func (n *Node) savedStuck() (list []SavedStuck) {
 func (n *Node) initInterrupted(saved Saved) {
 	for g, group := range n.cfg.Groups {
 		if h := &n.groups.Here[g]; h.State == model.GroupRunning && slices.Contains(saved.Interrupted, group.Key) {
-			h.Set(model.GroupStarting, "")
-			h.Interrupted = true
+			h.RecallInterrupted()
 		}
 	}
 }
@@ -197,9 +168,9 @@ func (n *Node) noteStarts(j *groups.Job, ev JobDone) {
 		switch inPart := n.services.InPart(g); {
 		case j.Kind == model.Acquire && (slices.Contains(ev.Failed, g) || inPart):
 			n.failedOps.StartFailed(n.clock.Now, g, ev.Reason)
-			n.groups.Here[g].Precondition = n.recovery.PreconditionOf(g, ev.Faulty)
+			n.groups.Here[g].NotePrecondition(n.recovery.PreconditionOf(g, ev.Faulty))
 		case j.Kind == model.Acquire, n.groups.Here[g].State == model.GroupRunning && !inPart:
-			n.groups.Here[g].Precondition = groups.PreconditionMet
+			n.groups.Here[g].NotePrecondition(groups.PreconditionMet)
 			n.failedOps.Started(g)
 		}
 	}

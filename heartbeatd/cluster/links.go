@@ -88,7 +88,7 @@ func (n *Node) refusedFrame(linkName string, pe *message.ParseError) {
 		return
 	}
 	src := orUnknown(pe.Message.Get("src"))
-	n.log.Counters[n.silence.Counter(pe.Reason.String(), src, n.links.Sender)]++
+	n.log.Count(n.silence.Counter(pe.Reason.String(), src, n.links.Sender))
 	if p := n.roster.ByName[src]; p == nil || p.Ping || p == n.roster.Self || n.silence.CountAsDamage(src, linkName, p.HeardAt) {
 		return
 	}

@@ -5,7 +5,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
@@ -63,7 +62,7 @@ func (n *Node) maintain(ev Maintain) {
 	case ev.On && on:
 		if ev.Reason != "" {
 			done.Changed = ev.Reason != n.life.Maintenance.Reason
-			n.life.Maintenance.Reason = ev.Reason
+			n.life.EnterMaintenance(maintenance.Mode{Since: n.life.Maintenance.Since, Reason: ev.Reason})
 		}
 	case ev.On && (!n.groups.Jobs.Idle() || n.policy.Moving()):
 		done.Busy = true
@@ -72,10 +71,9 @@ func (n *Node) maintain(ev Maintain) {
 		done.Changed = true
 		if on {
 			n.votes.ResumeStopTime()
-		}
-		n.life.Maintenance = maintenance.Mode{}
-		if ev.On {
-			n.life.Maintenance = maintenance.Mode{Since: n.clock.Now, Reason: ev.Reason}
+			n.life.LeaveMaintenance()
+		} else {
+			n.life.EnterMaintenance(maintenance.Mode{Since: n.clock.Now, Reason: ev.Reason})
 		}
 	}
 	done.Now, done.Holds, done.Unaware = Maintenance(n.life.Maintenance), n.saved(), n.roster.LackMaintenanceSupport()
@@ -120,7 +118,7 @@ func (n *Node) endMaintenance() {
 // hearMaintenance takes what p told.
 func (n *Node) hearMaintenance(p *roster.Peer, field string) {
 	was, pic := p.Report.Maintenance, &p.Report
-	pic.Maintenance, p.KnowsMaintenance = maintenance.Decode(field), field != ""
+	p.ReportsMaintenance(field)
 	if pic.Maintenance.Left != was.Left {
 		n.rememberLeft()
 	}
@@ -190,7 +188,8 @@ func (n *Node) mayKeep() bool {
 // The peers leave the services alone until heartbeat is back on this node, or the operator takes them over.
 func (n *Node) leaveRunning() {
 	n.log.Warnf("%s: its services keep running without heartbeat", n.roster.MaintenanceText(n.roster.Self))
-	n.shutdown.keeps, n.life.Phase = true, lifecycle.Lingering
+	n.shutdown.keeps = true
+	n.life.Linger()
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.sendStatus()
@@ -218,7 +217,7 @@ func (n *Node) rememberLeft() {
 			continue
 		}
 		if p.Report.LeftRunning == nil {
-			p.Report.LeftRunning = n.reports.LeftBy(p)
+			p.LeftRunning(n.reports.LeftBy(p))
 		}
 		l := LeftRunning{Node: p.Name, Resources: p.Report.LeftRunning, Maint: Maintenance(p.Report.Maintenance), Holds: p.Claims.Holds.String()}
 		for i, g := range n.cfg.Groups {
@@ -238,20 +237,15 @@ func (n *Node) recallLeft(list []LeftRunning) {
 		if p == nil {
 			continue
 		}
-		p.Report.Maintenance, p.KnowsMaintenance = maintenance.Mode(l.Maint), true
-		p.Claims.Holds, _ = model.ParseClass(l.Holds)
-		p.Claims.Known = true
-		letters := make([]byte, len(n.cfg.Groups))
-		p.Claims.Groups.Held = make([]bool, len(n.cfg.Groups))
-		for i := range n.cfg.Groups {
-			letters[i] = model.GroupLetters[model.GroupStopped]
-			if l.includes(n.cfg.Layout, i, n.groups.Here[i].State) {
-				letters[i], p.Claims.Groups.Held[i] = model.GroupLetters[model.GroupRunning], true
-			}
+		running := make([]bool, len(n.cfg.Groups))
+		for i := range running {
+			running[i] = l.includes(n.cfg.Layout, i, n.groups.Here[i].State)
 		}
-		p.Report.Runs = string(letters)
-		if p.Report.LeftRunning = l.Resources; l.Resources == nil {
-			p.Report.LeftRunning = n.reports.LeftBy(p)
+		holds, _ := model.ParseClass(l.Holds)
+		p.RecallUnmanaged(maintenance.Mode(l.Maint), holds, running)
+		p.LeftRunning(l.Resources)
+		if l.Resources == nil {
+			p.LeftRunning(n.reports.LeftBy(p))
 		}
 	}
 }
@@ -263,7 +257,7 @@ func (n *Node) takeLeft() {
 			continue
 		}
 		n.log.Warnf("hb takeover: taking over the groups that were left running on %s", p.Name)
-		p.Report.Maintenance = maintenance.Mode{}
+		p.OverrideMaintenance()
 		n.rememberLeft()
 		n.failover.PeerDied(p)
 	}

@@ -16,13 +16,12 @@ import (
 
 // begin sends the first packets: init once, up twice (heartbeat-wire 11).
 func (n *Node) begin() {
-	n.clock.Started = n.clock.Now
+	n.clock.Start()
 	n.transport.Start(n.clock.Now)
 	n.storage.BeginTracking()
 	n.votes.BeginStopTime()
-	n.roster.StartupEnd = n.clock.Now.Add(model.StartupTime)
+	n.roster.Start()
 	n.silence.Start(n.clock.Now.Add(n.cfg.Initdead + n.cfg.Deadtime))
-	n.roster.KeepaliveAt = n.clock.Now.Add(n.cfg.Keepalive)
 	n.sendStatus()
 	n.setOwnStatus(model.StatusUp)
 	n.sendStatus()
@@ -30,8 +29,7 @@ func (n *Node) begin() {
 }
 
 func (n *Node) setOwnStatus(s model.Status) {
-	n.roster.Self.Apply(member.Heard)
-	n.roster.Self.Status, n.roster.Self.ActiveAt = s, n.clock.Now
+	n.roster.AnnounceOwn(s)
 	n.log.Infof("Local status now set to: '%s'", s)
 }
 
@@ -39,7 +37,7 @@ func (n *Node) setOwnStatus(s model.Status) {
 func (n *Node) receiveStatus(p *roster.Peer, m *message.Message) {
 	st, ok := model.ParseStatus(m.Get("st"))
 	if !ok || st == model.StatusPing {
-		n.log.Counters["dropped: bad status"]++
+		n.log.Count("dropped: bad status")
 		return
 	}
 	if p == n.roster.Self {
@@ -51,35 +49,23 @@ func (n *Node) receiveStatus(p *roster.Peer, m *message.Message) {
 		n.hearPicture(p, m) // Most statuses lack it, so it may still be the newest.
 		return              // sent again on request: older than what we know
 	}
-	p.FormerSeq, p.StatusSeq = p.StatusSeq, seq
+	p.StatusArrived(seq)
 	n.hearPicture(p, m)
 	n.failover.ReceiveStatus(p, m)
 	n.storage.ReceiveCounter(p, m)
 	n.storage.ReceiveCopies(p, m)
 	n.roster.NoteSilence(p)
 	if v, err := strconv.ParseUint(m.Get("dt"), 16, 40); err == nil && v > 0 {
-		p.Deadtime = time.Duration(v) * time.Millisecond
-		if p.Deadtime > maxAnnounced {
-			p.Deadtime = maxAnnounced
-		}
+		p.AnnouncesDeadtime(time.Duration(v) * time.Millisecond)
 	}
 	if !n.votes.ReceiveStatus(p, m) {
 		return
 	}
 	n.roster.LogLate(p)
-	wasDead := p.DeclaredDead()
-	if wasDead && p.DeclaredGen == p.Generation() && !n.failover.AcceptsAfterFence(p) {
+	if p.DeclaredDead() && p.DeclaredGen == p.Generation() && !n.failover.AcceptsAfterFence(p) {
 		return
 	}
-	if wasDead && p.DeclaredGen != p.Generation() && p.Unclean.Classes == model.HoldNone {
-		p.Apply(member.Rejoined)
-	} else if wasDead {
-		p.Apply(member.Returned)
-	}
-	p.LastStatus, p.Graces = n.clock.Now, 0
-	if wasDead && p.DeclaredGen == p.Generation() {
-		// Same run, declared dead, alive: there was a partition (heartbeat-wire 14).
-		p.Fencing.FencedAt = time.Time{}
+	if partition := p.AcceptStatus(n.clock.Now); partition {
 		n.becomeAnnounced(p, st, m)
 		n.returnedAfterPartition(p, m)
 		return
@@ -89,17 +75,12 @@ func (n *Node) receiveStatus(p *roster.Peer, m *message.Message) {
 	}
 }
 
-// maxAnnounced bounds a peer's announced deadtime, so that one packet cannot switch
-// failure detection off for good.
-const maxAnnounced = time.Hour
-
 // becomeAnnounced is the one way of a member into the status that it announces.
 func (n *Node) becomeAnnounced(p *roster.Peer, st model.Status, m *message.Message) {
-	p.Status, p.Announced = st, true
+	p.Announces(n.clock.Now, st)
 	n.log.Infof("Status update for node %s: status %s", p.Name, st)
 	outlet{n}.StatusChanged(m)
 	if st == model.StatusActive {
-		p.ActiveAt = n.clock.Now
 		n.policy.PeerActive(p)
 	}
 }
@@ -123,15 +104,11 @@ func (n *Node) membershipTimers() {
 		}
 	}
 	if n.clock.Due(n.roster.KeepaliveAt) {
-		// Keep the phase; after a pause do not send a burst.
-		n.roster.KeepaliveAt = n.roster.KeepaliveAt.Add(n.cfg.Keepalive)
-		if n.clock.Due(n.roster.KeepaliveAt) {
-			n.roster.KeepaliveAt = n.clock.Now.Add(n.cfg.Keepalive)
-		}
+		n.roster.NextHeartbeat()
 		n.sendStatusDT(n.roster.AnnouncedDeadtime())
 	}
 	if n.clock.Due(n.roster.StartupEnd) {
-		n.roster.StartupEnd = time.Time{}
+		n.roster.EndStartup()
 		n.sendStatus()
 	}
 }
@@ -139,7 +116,7 @@ func (n *Node) membershipTimers() {
 // declareDead: the peer was silent for its dead time.
 func (n *Node) declareDead(p *roster.Peer) {
 	n.becomeDead(p)
-	p.Fencing.FencedAt = time.Time{} // A fence before its last sign of life does not count for this death.
+	p.ForgetFence() // A fence before its last sign of life does not count for this death.
 	n.failover.PeerDied(p)
 }
 
@@ -147,9 +124,7 @@ func (n *Node) declareDead(p *roster.Peer) {
 func (n *Node) becomeDead(p *roster.Peer) {
 	n.log.Warnf("node %s: is dead", p.Name)
 	n.log.Infof("%s", n.lastHeard(p))
-	p.Apply(member.DeclaredDead)
-	p.Fencing.CutOff, p.Fencing.DeclaredOff = n.clientnet.LostWith(p), false
-	p.Status, p.Announced, p.DeclaredGen = model.StatusDead, true, p.Generation()
+	p.DeclareDead(n.clientnet.LostWith(p))
 	for i := range p.Links {
 		if p.Links[i].Up {
 			n.links.Down(p, &p.Links[i])
@@ -163,14 +138,9 @@ func (n *Node) becomeDead(p *roster.Peer) {
 // peerRestarted: a status of a higher generation came. What the old run held is gone
 // or, after a quick restart, reported again by the new one.
 func (n *Node) peerRestarted(p *roster.Peer) {
-	p.FormerSeq, p.StatusSeq = 0, 0
-	p.Announced = false
-	p.LastStatus, p.RestartedAt = time.Time{}, n.clock.Now
-	p.Deadtime = 0
-	p.ReportSeq = 0
-	n.forgetIncarnation(p)
 	left := p.Unmanaged()
-	p.Report = roster.Report{}
+	p.ForgetIncarnation(n.clock.Now)
+	n.forgetIncarnation(p)
 	if left {
 		n.rememberLeft()
 	}
@@ -270,12 +240,8 @@ func (n *Node) goActive() {
 		n.join.at = time.Time{}
 		return
 	}
-	n.life.Joined = true
-	for _, p := range n.roster.Others {
-		if p.Status != model.StatusDead { // its own dead time counts from now on, no longer initdead
-			p.GraceUntil = n.clock.Now.Add(max(p.Deadtime, n.cfg.Deadtime))
-		}
-	}
+	n.life.Join()
+	n.roster.EndInitdead()
 	n.join.at = time.Time{}
 	n.log.Infof("Comm_now_up(): updating status to active")
 	n.setOwnStatus(model.StatusActive)

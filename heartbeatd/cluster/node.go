@@ -105,9 +105,11 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	n.votes.RestoreStopTime(saved.Confirmed, saved.StopTimeExtended)
 	n.initHere(saved)
 	n.initInterrupted(saved)
-	n.life.Maintenance = maintenance.Mode(saved.Maintenance)
+	n.life.EnterMaintenance(maintenance.Mode(saved.Maintenance))
 	n.reminder.Resume(n.life.Maintenance)
-	n.failover.WaitOver = len(saved.Groups) > 0 && !saved.Found && !n.life.Maintenance.On() // it served a moment ago
+	if len(saved.Groups) > 0 && !saved.Found && !n.life.Maintenance.On() { // it served a moment ago
+		n.failover.SkipWait()
+	}
 	n.services.Resume(model.Map(saved.Services, importService))
 	n.failedOps.ResumeStarts(model.Map(saved.FailedStarts, importStuck))
 	n.initPolicy(importSaved(saved))
@@ -126,7 +128,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 func (n *Node) Step(now time.Time, ev Event) []Action {
 	n.acts = n.acts[:0]
 	first := n.clock.Started.IsZero()
-	n.clock.Now = now
+	n.clock.Advance(now)
 	if n.routine = n.stepRoutine(ev); n.routine {
 		n.promised = model.Later(n.clock.Now, n.Next())
 		return n.acts
@@ -143,16 +145,16 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	switch ev := ev.(type) {
 	case Tick:
 	case Packet:
-		n.links.Sender = netip.Addr{}
+		n.links.Receiving(netip.Addr{})
 		n.receive(ev.Link, ev.Frame)
 	case PacketFrom:
-		n.links.Sender = ev.From
+		n.links.Receiving(ev.From)
 		n.receive(ev.Link, ev.Frame)
 	case FromScript:
 		n.fromScript(ev.Frame)
 	case NoNetwork:
 		if !n.life.Joined && !n.cfg.Mutated(mutation.DeafIsAlone) {
-			n.roster.NoNetworkAt = n.clock.Now
+			n.roster.NoteNoNetwork()
 		}
 	case Load:
 		n.load = ev.Text
@@ -163,7 +165,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case NewKeys:
 		n.setKeys(ev.Keys)
 	case AnnouncementsRead:
-		n.cfg.ReadsAnnouncements = false
+		n.cfg.AnnouncementsRead()
 	case Standby:
 		if n.policy.MayAsk() {
 			n.send(message.New("t", "ask_resources", "rsc_hold", ev.Class.String(), "info", "me"))

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"net/netip"
-	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
@@ -34,7 +33,7 @@ func (o outlet) Logf(level model.Level, format string, args ...any) {
 }
 
 func (o outlet) LogAs(source, text string)  { o.n.do(Log{Level: Info, Source: source, Text: text}) }
-func (o outlet) Count(counter string)       { o.n.log.Counters[counter]++ }
+func (o outlet) Count(counter string)       { o.n.log.Count(counter) }
 func (o outlet) Ask(monitor int, id uint64) { o.n.do(Ask{Monitor: monitor, ID: id}) }
 func (o outlet) DropAsk(id uint64)          { o.n.do(DropAsk{ID: id}) }
 
@@ -53,8 +52,7 @@ func (o outlet) SendAlsoTo(m *message.Message, routes []clone.Route) {
 }
 
 func (o outlet) DropReported(node int, matches func(model.Trouble) bool) {
-	report := &o.n.roster.Nodes[node].Report
-	report.Troubles = slices.DeleteFunc(report.Troubles, matches)
+	o.n.roster.Nodes[node].DropTroubles(matches)
 }
 
 func (o outlet) ExpectGeneration(node int, generation uint64) {

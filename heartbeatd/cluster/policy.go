@@ -25,10 +25,10 @@ const (
 func (n *Node) initPolicy(saved policy.Saved) {
 	switch cfg := n.cfg; {
 	case cfg.NoResources:
-		n.policy.Policy = unmanaged.New(n.roster, outlet{n})
+		n.policy.Use(unmanaged.New(n.roster, outlet{n}))
 	case len(cfg.Nodes) <= 2 && cfg.AutoFailback == model.FailbackLegacy:
-		n.policy.Policy = legacy.New(legacy.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
-			Reports: n.reports, Votes: n.votes, Failover: n.failover, Gate: n.gate, Out: outlet{n}})
+		n.policy.Use(legacy.New(legacy.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
+			Reports: n.reports, Votes: n.votes, Failover: n.failover, Gate: n.gate, Out: outlet{n}}))
 	case len(cfg.Nodes) > 2, len(cfg.Nodes) == 2 && (saved.PerGroup || cfg.PerGroup && saved.Held == model.HoldNone):
 		n.usePerGroup().Restore(saved)
 	default:
@@ -40,7 +40,7 @@ func (n *Node) useClassic() *classic.Policy {
 	p := classic.New(classic.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups, Reports: n.reports,
 		Votes: n.votes, Storage: n.storage, Failover: n.failover, Gate: n.gate, Fitness: n.fitness, Carriers: n.carriers, Services: n.services,
 		Out: outlet{n}})
-	n.policy.Policy = p
+	n.policy.Use(p)
 	return p
 }
 
@@ -48,7 +48,7 @@ func (n *Node) usePerGroup() *pergroup.Policy {
 	p := pergroup.New(pergroup.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups, Votes: n.votes,
 		Storage: n.storage, Failover: n.failover, Gate: n.gate, Fitness: n.fitness, Carriers: n.carriers, Clones: n.clones, Dice: &n.dice,
 		Services: n.services, Out: outlet{n}})
-	n.policy.Policy = p
+	n.policy.Use(p)
 	return p
 }
 
@@ -95,7 +95,7 @@ func (n *Node) choosePolicy() {
 	default:
 		return
 	}
-	p.Claims = roster.Claims{MayHold: true}
+	p.Claims.PolicyChanged()
 	if n.life.Joined {
 		n.policy.Joined()
 	}

@@ -25,7 +25,7 @@ import (
 // receive is the pipeline of heartbeat-wire 9. Nothing before the signature check
 // changes any state but counters.
 func (n *Node) receive(linkName string, frame []byte) {
-	n.log.Counters["frames received"]++
+	n.log.Count("frames received")
 	m, info, err := n.parse(frame, n.cfg.Keys)
 	if err != nil && n.cfg.Mutated(mutation.BelieveUnsigned) {
 		m, _, err = message.Parse(frame, nil)
@@ -41,7 +41,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 	}
 	ts, err := strconv.ParseUint(m.Get("ts"), 16, 64)
 	if err != nil || ts == 0 {
-		n.log.Counters["dropped: bad ts"]++
+		n.log.Count("dropped: bad ts")
 		return
 	}
 	if pn := n.roster.ByName[src]; pn != nil && pn.Ping {
@@ -76,7 +76,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 	// A generation that is too low never touches a link or a time stamp.
 	gen, err := transport.HexField(m, "hg")
 	if err != nil {
-		n.log.Counters["dropped: bad generation"]++
+		n.log.Count("dropped: bad generation")
 		return
 	}
 	if !p.Proved() && n.transport.IsProof(m) && n.forUs(m) {
@@ -103,7 +103,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 	if t != "status" && p.IsNewGeneration(gen) {
 		// A new run is announced by a status; what overtakes it is asked for again
 		// by sequence number once the new run is known.
-		n.log.Counters["held back: generation not announced"]++
+		n.log.Count("held back: generation not announced")
 		return
 	}
 	if t == "status" {
@@ -117,7 +117,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		n.roster.LearnUUID(p, m.Bin("srcuuid"))
 	}
 	if _, ok := m.Lookup(model.FieldHeartbeatd); ok {
-		p.Heartbeatd = true
+		p.RunsHeartbeatd()
 	}
 	n.transport.Challenge(n.clock.Now, &p.Peer)
 	n.linkHealth.Packet(p.Name, linkName, linkhealth.Packet{Generation: p.Generation(), Seq: seq, Heartbeat: t == "status", AfterPause: n.clock.Now.Before(p.GraceUntil)})
@@ -136,7 +136,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 	if verdict == transport.Duplicate {
 		return
 	}
-	p.HeardAt = n.clock.Now
+	p.PacketArrived(n.clock.Now)
 	if t == "status" && seq > p.StatusSeq {
 		p.NoteKey(n.cfg.Keys, info)
 	}
@@ -180,14 +180,14 @@ func (n *Node) badFrame(linkName string, frame []byte, err error) {
 	}
 	var pe *message.ParseError
 	if !errors.As(err, &pe) {
-		n.log.Counters["dropped: garbage"]++
+		n.log.Count("dropped: garbage")
 		return
 	}
 	n.refusedFrame(linkName, pe)
 	counter := "dropped: " + pe.Reason.String()
 	lines, _ := pe.LogLines()
 	if !n.cfg.LogBadPack || len(lines) == 0 {
-		n.log.Counters[counter]++
+		n.log.Count(counter)
 		return
 	}
 	text, level := strings.TrimPrefix(lines[0], "WARN: "), model.Warn
@@ -261,7 +261,7 @@ var transportLevels = [...]model.Level{transport.Info: model.Info, transport.War
 
 func (o transportOutput) Send(m *message.Message)       { o.n.send(m) }
 func (o transportOutput) Resend(f transport.Frame)      { o.n.do(Send(f)) }
-func (o transportOutput) Count(counter string, n int64) { o.n.log.Counters[counter] += n }
+func (o transportOutput) Count(counter string, n int64) { o.n.log.Add(counter, n) }
 
 func (o transportOutput) Log(level transport.Level, text string) {
 	o.n.log.Logf(transportLevels[level], "%s", text)
@@ -296,8 +296,8 @@ func (n *Node) control(p *roster.Peer, linkName string, m *message.Message) {
 
 // acceptGeneration handles the generation of a status (heartbeat-wire 9, step 8).
 func (n *Node) acceptGeneration(p *roster.Peer, gen uint64, m *message.Message) {
-	previous := roster.Incarnation{Gen: p.Generation(), Heartbeatd: p.Heartbeatd}
-	switch p.Advance(gen) {
+	_, heartbeatd := m.Lookup(model.FieldHeartbeatd)
+	switch p.AdvanceByStatus(n.clock.Now, gen, heartbeatd) {
 	case transport.First:
 		p.Apply(member.OtherIncarnation) // A fence before the peer was ever heard hit another generation.
 	case transport.Restarted:
@@ -305,8 +305,6 @@ func (n *Node) acceptGeneration(p *roster.Peer, gen uint64, m *message.Message) 
 		if p.Proved() {
 			n.do(Remember{Node: p.Name, Generation: gen})
 		}
-		p.Previous, p.GraceUntil = previous, n.clock.Now
-		_, p.Heartbeatd = m.Lookup(model.FieldHeartbeatd)
 		n.peerRestarted(p)
 	case transport.Same, transport.Older:
 	}
@@ -318,13 +316,10 @@ func (n *Node) acceptGeneration(p *roster.Peer, gen uint64, m *message.Message) 
 // Until a peer has answered the replay challenge, its statuses count as signs of life, which can only make this node wait.
 // Nothing else that it sends is believed, it does not end initdead, and if it falls silent it may hold every group.
 func (n *Node) proven(p *roster.Peer, gen, seq uint64) {
-	previous := roster.Incarnation{Gen: p.Generation(), Heartbeatd: p.Heartbeatd}
-	switch p.Advance(gen) {
+	switch p.AdvanceByAnswer(gen) {
 	case transport.First:
-		p.Previous = previous
 		p.Apply(member.OtherIncarnation) // The reason is the same as in acceptGeneration.
 	case transport.Restarted:
-		p.Previous = previous
 		n.peerRestarted(p)
 	case transport.Older:
 		seq = 0 // The peer restarted while the answer was on its way. The later generation is live too.
@@ -335,7 +330,7 @@ func (n *Node) proven(p *roster.Peer, gen, seq uint64) {
 	for _, m := range held {
 		n.dispatch(p, m)
 	}
-	p.ReportSeq = max(p.ReportSeq, seq)
+	p.SkipReportsBefore(seq)
 	n.policy.PeerProved(p)
 	if !n.life.Joined {
 		n.join.at = n.clock.Now

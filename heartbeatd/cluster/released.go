@@ -60,7 +60,7 @@ func importQuorum(q Quorum) settings.Quorum {
 }
 
 func importConfig(c *Config) *settings.Config {
-	s := &settings.Config{
+	s := settings.Config{
 		Node: c.Node, UUID: c.UUID, Generation: c.Generation, Host: c.Host,
 		Pid: c.Pid, InPlace: c.InPlace, Nodes: c.Nodes, Links: c.Links,
 		Ping: model.Map(c.Ping, importPing), Ways: model.Map(c.Ways, importWay), Groups: model.Map(c.Groups, importGroup), Monitors: model.Map(c.Monitors, importMonitor),
@@ -79,7 +79,7 @@ func importConfig(c *Config) *settings.Config {
 		s.NextQuorum = new(importQuorum(*c.NextQuorum))
 	}
 	s.Layout = model.NewLayout(c.Nodes, slices.Index(c.Nodes, c.Node), s.Groups, s.Monitors)
-	return s
+	return &s
 }
 
 func importSaved(s Saved) policy.Saved {

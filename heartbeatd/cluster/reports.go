@@ -63,7 +63,7 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 		}
 	}
 	if t == "status" {
-		n.reports.LastSent, n.reports.RepeatAt = said, n.clock.Now.Add(reports.Interval)
+		n.reports.Sent(said)
 	}
 }
 

@@ -34,13 +34,12 @@ const (
 
 func (n *Node) beginShutdown() {
 	if n.life.Halting {
-		n.life.Halting = false // it ends when all has stopped
+		n.life.TurnHaltIntoStop() // it ends when all has stopped
 		return
 	}
 	if n.life.Stopping() {
 		return
 	}
-	n.life.Reloading = false
 	n.shutdown.at = time.Time{}
 	if !n.groups.Jobs.Idle() {
 		n.log.Warnf("Shutdown delayed until current resource activity finishes.")
@@ -49,7 +48,7 @@ func (n *Node) beginShutdown() {
 		n.do(DisarmWatchdog{})
 	}
 	n.log.Infof("Heartbeat shutdown in progress. (%d)", n.cfg.Pid)
-	n.life.Phase = lifecycle.Releasing
+	n.life.BeginStop()
 	if n.life.InMaintenance() && n.mayKeep() {
 		n.alerts.Flush(n.alertSnapshot())
 		n.leaveRunning()
@@ -83,7 +82,7 @@ func (n *Node) released(stuck []int) {
 	if len(stuck) == 0 && !n.groups.Leftovers.Failed() && n.delaysGoodbye() {
 		return
 	}
-	n.life.Phase = lifecycle.Lingering
+	n.life.Linger()
 	n.do(StopClients{})
 	if len(stuck) > 0 || n.groups.Leftovers.Failed() {
 		n.shutdown.stuck = true
@@ -117,7 +116,7 @@ func (n *Node) delaysGoodbye() bool {
 	if !n.life.LeavingQuorum && n.votes.InContact(p) && !n.witness.Agreed() && !n.clock.Due(n.shutdown.leaveBy) {
 		return true
 	}
-	n.life.LeavingQuorum = true
+	n.life.LeaveQuorum()
 	verdict := n.witness.Leave(n.shutdown.leaveBy.Add(n.cfg.Deadtime))
 	n.shutdown.silent = verdict == arbiter.LeaveSilently
 	return verdict == arbiter.AwaitDisk
@@ -141,7 +140,7 @@ func (n *Node) shutdownTimers() {
 		return
 	}
 	if n.clock.Due(n.shutdown.exitAt) {
-		n.life.Exiting = true
+		n.life.Exit()
 		n.shutdown.at = time.Time{}
 		code := 0
 		if n.shutdown.stuck {
@@ -173,7 +172,7 @@ func (n *Node) beginReload() {
 		return
 	}
 	n.log.Infof("Heartbeat restart triggered.")
-	n.life.Reloading = true
+	n.life.RequestReload()
 	n.tryReload()
 }
 
@@ -191,9 +190,9 @@ func (n *Node) tryReload() {
 	}
 	n.alerts.Flush(n.alertSnapshot())
 	n.log.Infof("Restarting heartbeat.")
-	n.roster.AnnouncesReload = true
+	n.roster.AnnounceReload()
 	n.sendStatusDT(n.roster.AnnouncedDeadtime())
-	n.life.Exiting = true
+	n.life.Exit()
 	n.shutdown.at = time.Time{}
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
@@ -230,13 +229,9 @@ func (n *Node) LastConfirmed() (at time.Time) { return n.votes.PersistedConfirma
 
 func (n *Node) beginHalt(reason string) {
 	n.log.Critf("%s", reason)
-	n.life.Phase, n.life.Halting, n.life.Reloading = lifecycle.Releasing, true, false
+	n.life.BeginHalt()
 	n.shutdown.at = time.Time{}
-	for _, j := range n.groups.Jobs.Queue {
-		if j.Kind != model.Release {
-			j.StillWanted = func() bool { return false }
-		}
-	}
+	n.groups.KeepOnlyStops()
 	if len(n.storage.Mirrors) > 0 {
 		n.do(CancelPromotions{})
 	}
@@ -251,7 +246,7 @@ func (n *Node) halted(stuck []int) {
 		return
 	}
 	n.log.Infof("All HA resources relinquished.")
-	n.life.Exiting = true
+	n.life.Exit()
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.log.Infof("Performing heartbeat restart exec.")

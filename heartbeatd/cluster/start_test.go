@@ -147,7 +147,7 @@ func TestAQueuedStartIsDroppedByAShutdown(t *testing.T) {
 
 func TestTheReasonIsLoggedOncePerChangeAndShown(t *testing.T) {
 	n, p := gateNode(testConfig("node1", "node2"))
-	n.groups.Here[0].Set(model.GroupRunning, "")
+	n.groups.Here[0].RecallRunning(nil)
 	logged := func(seconds int) (lines []string) {
 		n.acts = nil
 		for range seconds {

@@ -77,7 +77,8 @@ func (n *Node) wire(cfg *Config) {
 	n.log = eventlog.New(n.clock, func(level model.Level, text string) { n.do(Log{Level: Level(level), Text: text}) })
 	n.life = lifecycle.New(n.cfg)
 	n.initMechanisms(cfg)
-	n.roster = roster.New(roster.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Endpoint: n.transport, Generations: cfg.Known})
+	n.roster = roster.New(roster.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Endpoint: n.transport,
+		LinkHealth: n.linkHealth, Fencing: outlet{n}, Generations: cfg.Known})
 	n.links = links.New(links.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Roster: n.roster, Carriers: n.carriers, Ipfail: n.ipfail,
 		LinkHealth: n.linkHealth, Out: outlet{n}})
 	n.groups = groups.New(groups.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Policy: n.policy})

@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"go/types"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -96,9 +97,23 @@ func measure(files map[string]*ast.File, central string) size {
 	return s
 }
 
+func countLines(t *testing.T, files map[string]*ast.File) (lines int) {
+	t.Helper()
+	for name := range files {
+		text, err := os.ReadFile(filepath.Clean(name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines += strings.Count(string(text), "\n")
+	}
+	return lines
+}
+
 // TestCeilings keeps state and rules in the components. The holders only forward, or check invariants in tests.
 func TestCeilings(t *testing.T) {
 	node, daemon := measure(productFiles(t, "heartbeatd/cluster", "*.go"), "Node"), measure(productFiles(t, "heartbeatd/daemon", "*.go"), "Daemon")
+	replica := productFiles(t, "drbdd/replica", "*.go")
+	backing, volume, resource := measure(replica, "backing"), measure(replica, "volume"), measure(replica, "Resource")
 	t.Logf("Node: %+v; Daemon: %+v", node, daemon)
 	for what, c := range map[string]struct{ got, most int }{
 		"methods of Node":            {node.methods, 160},
@@ -106,7 +121,13 @@ func TestCeilings(t *testing.T) {
 		"files of package cluster":   {node.files, 45},
 		"methods of Daemon":          {daemon.methods, 85},
 		"fields of Daemon":           {daemon.fields, 40},
+		"methods of backing":         {backing.methods, 62},
+		"fields of backing":          {backing.fields, 31},
+		"methods of volume":          {volume.methods, 208},
+		"methods of Resource":        {resource.methods, 133},
+		"lines of package replica":   {countLines(t, replica), 15100},
 	} {
+		t.Logf("%d %s", c.got, what)
 		if c.got == 0 || c.got > c.most {
 			t.Errorf("there are %d %s, want at most %d; move code into a component", c.got, what, c.most)
 		}

@@ -27,6 +27,10 @@ type Mirror struct {
 	vouched bool // DRBD has compared the copy with the peer's, or it is Primary.
 }
 
+func (m *Mirror) Answered(v arbiter.MirrorVerdict) { m.Answer = v }
+func (m *Mirror) BeginYielding(now time.Time)      { m.Yielding = now }
+func (m *Mirror) EndYielding()                     { m.Yielding = time.Time{} }
+
 // Tracker holds the state of all mirrors.
 type Tracker struct {
 	Mirrors []*Mirror

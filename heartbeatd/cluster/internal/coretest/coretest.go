@@ -7,6 +7,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
 	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
+	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
@@ -55,7 +57,8 @@ func New(nodes int) *Rig {
 	r := &Rig{Config: cfg, Clock: &model.Clock{Now: now, Started: now}, Life: lifecycle.New(cfg)}
 	above, log, counter := stub{rig: r}, eventlog.New(r.Clock, func(model.Level, string) {}), statecount.New(0)
 	endpoint, witness := transport.New(transport.Config{}, new(random.Source), nil), witnessclient.New(witnessclient.Config{}, quorum.Mind{}, nil, nil, nil)
-	r.Roster = roster.New(roster.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Endpoint: endpoint})
+	r.Roster = roster.New(roster.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Endpoint: endpoint,
+		LinkHealth: linkhealth.NewTracker(cfg.Node, cfg.Keepalive, nil, nil), Fencing: above})
 	r.Groups = groups.New(groups.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Policy: above})
 	clients := clientnet.New(cfg, r.Clock, r.Roster, r.Groups, carrier.New(cfg.Layout, cfg.Keepalive, nil, nil))
 	exchange := reports.New(reports.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups, Policy: above})
@@ -86,12 +89,16 @@ func Lose(p *roster.Peer) {
 	p.Status = model.StatusDead
 }
 
-type votesOutlet = votes.Outlet
+type (
+	votesOutlet   = votes.Outlet
+	fencingOutlet = fencing.Outlet
+)
 
 // stub stands for the policy and the node. A request for which it has no method panics.
 type stub struct {
 	policy.Defaults
 	failover.Outlet
+	fencingOutlet
 	votesOutlet
 	rig *Rig
 }

@@ -23,6 +23,9 @@ func New(clock *model.Clock, write func(model.Level, string)) *Log {
 	return &Log{Counters: map[string]int64{}, limits: map[string]*limit{}, clock: clock, write: write}
 }
 
+func (lg *Log) Count(counter string)        { lg.Add(counter, 1) }
+func (lg *Log) Add(counter string, n int64) { lg.Counters[counter] += n }
+
 // Logf writes a line.
 func (lg *Log) Logf(level model.Level, format string, args ...any) {
 	lg.write(level, fmt.Sprintf(format, args...))
@@ -54,7 +57,7 @@ const (
 // Rarely increments counter and logs the text, but only once per repeatAfter for each key. The next line for that key gives the
 // number of suppressed ones.
 func (lg *Log) Rarely(counter, key string, l model.Level, format string, args ...any) {
-	lg.Counters[counter]++
+	lg.Count(counter)
 	c := lg.limits[key]
 	if c == nil {
 		if len(lg.limits) >= maxLimits {

@@ -33,6 +33,10 @@ type Operation struct {
 // DefenceTries is the first value of TriesLeft. A peer whose BMC has no power cannot be fenced, and does no harm.
 const DefenceTries = 3
 
+func (op *Operation) OnlyDefends()               { op.TriesLeft = DefenceTries }
+func (op *Operation) RetryNow(now time.Time)     { op.RetryAt = now }
+func (op *Operation) Retarget(generation uint64) { op.Generation = generation }
+
 // AgentRuns reports whether an operation is pending and its agent runs. op may be nil.
 func (op *Operation) AgentRuns() bool { return op != nil && op.Running }
 

@@ -49,5 +49,9 @@ type Race struct {
 	Peer       Report
 }
 
+func (r *Race) Measured(took time.Duration) { r.Took = took }
+func (r *Race) Concede(now time.Time)       { r.ConcededAt = now }
+func (r *Race) Receive(field string)        { r.Peer = ParseReport(field) }
+
 // DeviceTime returns the time of the slower direction, so that both nodes count in the same delays.
 func (r *Race) DeviceTime() time.Duration { return min(max(r.Took, r.Peer.Took), longestTime) }

@@ -10,6 +10,9 @@ type Clock struct {
 	Started time.Time
 }
 
+func (c *Clock) Advance(now time.Time) { c.Now = now }
+func (c *Clock) Start()                { c.Started = c.Now }
+
 // Earliest collects the smallest non-zero time.
 type Earliest struct{ At time.Time }
 

@@ -26,6 +26,8 @@ type Policy interface {
 // Current is the policy in force. Components keep a pointer to it, because two nodes can change their policy.
 type Current struct{ Policy }
 
+func (c *Current) Use(p Policy) { c.Policy = p }
+
 // lifeEvents are the changes of this node.
 type lifeEvents interface {
 	Joined()                        // This node has joined the cluster.

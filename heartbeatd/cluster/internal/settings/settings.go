@@ -110,3 +110,11 @@ func (c *Config) GroupsNotOf(home string) (foreign []int) {
 	}
 	return foreign
 }
+
+// These are the only changes of a Config while the node runs.
+
+func (c *Config) ReplaceKeys(keys *message.Keys)  { c.Keys = keys }
+func (c *Config) ReplacePeerAddrs(a []netip.Addr) { c.PeerAddrs = a }
+func (c *Config) TakeNextQuorum()                 { c.Quorum, c.NextQuorum = *c.NextQuorum, nil }
+func (c *Config) DisableIpfail()                  { c.Ipfail = false }
+func (c *Config) AnnouncementsRead()              { c.ReadsAnnouncements = false }

@@ -244,8 +244,7 @@ func (c *Policy) otherHas(cl model.Class) bool {
 }
 
 func (c *Policy) initialDone(reason string) {
-	if !c.life.InitialStartLogged {
-		c.life.InitialStartLogged = true
+	if first := c.life.CompleteInitialStart(); first {
 		c.log.Infof("Initial resource acquisition complete (%s)", reason)
 	}
 }

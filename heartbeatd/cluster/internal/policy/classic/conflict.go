@@ -270,8 +270,7 @@ func (c *Policy) PeerReturned(p *roster.Peer) {
 	if p.Claims.Known {
 		c.before, c.beforeKnown = p.Claims.Holds, true // No failover has happened.
 	}
-	p.Claims.Known, p.Claims.Stable, p.Claims.MayHold = false, false, true
-	p.Claims.Holds = model.HoldNone
+	p.Claims.ReturnedWithClasses()
 	c.cancelStandby()
 	c.contested = true
 	if p.Heartbeatd {
@@ -301,8 +300,7 @@ func (c *Policy) settleWithHeartbeat() {
 		return
 	}
 	if !p.Claims.Known {
-		p.Claims.Known, p.Claims.Stable, p.Claims.Holds = true, true, c.before
-		p.Claims.MayHold = c.before != model.HoldNone
+		p.Claims.StillHolds(c.before)
 	}
 	c.contested = false
 	if lose := c.classesLostUnnoticed(); lose != model.HoldNone && c.state == policy.Stable {

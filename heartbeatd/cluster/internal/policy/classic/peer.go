@@ -35,8 +35,8 @@ func (c *Policy) TakeOver(p *roster.Peer) {
 	if r.Known {
 		c.before, c.beforeKnown = r.Holds, true
 	}
-	r.Forget()
-	r.Stable, p.Unclean = true, roster.UncleanRestart{}
+	r.ClassesTakenOver()
+	p.Unclean.End()
 	if c.state == policy.Init || c.state == policy.Shutdown {
 		return
 	}
@@ -71,8 +71,8 @@ func (c *Policy) TakeOver(p *roster.Peer) {
 
 // PeerLeft takes the classes of a peer that has released everything and is stopping.
 func (c *Policy) PeerLeft(p *roster.Peer) {
-	p.Claims.Forget()
-	p.Claims.Known, p.Claims.Stable, p.Unclean = true, true, roster.UncleanRestart{}
+	p.Claims.ReleasedAllClasses()
+	p.Unclean.End()
 	if c.state == policy.Init || c.state == policy.Shutdown || c.life.Stopping() {
 		return
 	}
@@ -103,9 +103,7 @@ func (c *Policy) PeerLeft(p *roster.Peer) {
 func (c *Policy) PeerRestarted(p *roster.Peer) {
 	p.NoteRestart(c.clock.Now)
 	c.cancelStandby()
-	mayHold := p.Claims.MayHold || p.Claims.Holds != model.HoldNone
-	p.Claims.Forget()
-	p.Claims.MayHold = mayHold
+	p.Claims.RestartedWithClasses()
 	c.checkAt, c.before, c.beforeKnown = time.Time{}, model.HoldNone, false
 }
 
@@ -159,6 +157,7 @@ func (c *Policy) SurvivedFence(p *roster.Peer) {
 		return
 	}
 	c.log.Warnf("the groups that %s holds are not taken over", p.Name)
-	t.cancelled, t.job.Groups = true, nil
+	t.cancelled = true
+	c.groups.Cancel(t.job)
 	c.becomeFree(t.took)
 }

@@ -44,11 +44,11 @@ func (c *Policy) Starting(p *roster.Peer, m *message.Message) {
 	if c.state == policy.Init {
 		// The peer gets its answer when this node sends its own "starting".
 		c.log.Rarely("starting too early", "early", model.Debug, "received a \"starting\" message from %s before communication was up on this node", p.Name)
-		p.Claims.Stable, p.Claims.Known = false, false
+		p.Claims.Expire()
 		return
 	}
 	c.cancelStandby()
-	p.Claims.Stable, p.Claims.Known, p.Claims.Holds = false, false, model.HoldNone
+	p.Claims.Starting()
 	if c.state == policy.Starting {
 		c.state = policy.BothStarting
 	}
@@ -118,7 +118,7 @@ func (c *Policy) bothStarting(p *roster.Peer) bool {
 
 // note records a report of the other node.
 func (c *Policy) note(p *roster.Peer, m *message.Message) {
-	r := &p.Claims
+	r := p.Claims
 	hold, ok := model.ParseClass(m.Get("rsc_hold"))
 	if !ok {
 		return
@@ -159,6 +159,7 @@ func (c *Policy) note(p *roster.Peer, m *message.Message) {
 	if r.Holds != model.HoldNone {
 		r.EverHeld = true
 	}
+	p.Claims.Reported(r)
 	if !r.Stable && p.Heartbeatd && c.askAt.IsZero() {
 		c.askAt = c.clock.Now.Add(askUnstable)
 	}

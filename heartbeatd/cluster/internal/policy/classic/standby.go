@@ -114,8 +114,7 @@ func (c *Policy) AskResources(p *roster.Peer, m *message.Message) {
 		c.take(p)
 	case info == "done" && !own && s.released():
 		c.log.Infof("Other node completed standby takeover of %s resources.", s.class)
-		p.Claims.Holds |= s.class.Swap()
-		p.Claims.MayHold, p.Claims.EverHeld = true, true
+		p.Claims.Acquired(s.class.Swap())
 		c.endStandby()
 	case info == "done" && own && s.state == standbyNot:
 		// The end of an acquisition after the other's graceful stop.
@@ -230,8 +229,8 @@ func (c *Policy) take(p *roster.Peer) {
 	s := &c.standby
 	c.log.Infof("standby: acquire [%s] resources from %s", s.class, p.Name)
 	s.becomeWorking(standbyDone, c.clock.Now)
-	p.Claims.Holds &^= s.class
-	p.Unclean.Classes &^= s.class // The peer has stopped every group of the class.
+	p.Claims.Released(s.class)
+	p.Unclean.Explained(s.class) // The peer has stopped every group of the class.
 	class := s.class
 	j := c.gate.Start(c.groupsOf(class.Swap()), false, func(failed []int) {
 		c.log.Infof("Standby resource acquisition done [%s].", class)
@@ -244,7 +243,7 @@ func (c *Policy) take(p *roster.Peer) {
 		}
 		c.acquired(failed)
 	})
-	j.Direct = true
+	j.ForSwitchover()
 }
 
 // cancelStandby abandons the switchover in progress, if any.

@@ -1,8 +1,6 @@
 package classic
 
 import (
-	"time"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
@@ -27,14 +25,14 @@ func (c *Policy) uncleanClasses() model.Class {
 func (c *Policy) checkUncleanRestart(late bool) {
 	p := c.other
 	if late {
-		p.Unclean.Until = time.Time{}
+		p.Unclean.StopWaiting()
 	}
 	if p.Unclean.Classes == model.HoldNone || p.Status == model.StatusDead || !c.state.Negotiates() {
 		return // A dead peer is fenced anyway.
 	}
 	r := &p.Claims
 	if r.Known {
-		p.Unclean.Classes &^= r.Holds
+		p.Unclean.Explained(r.Holds)
 	}
 	if p.Unclean.Classes == model.HoldNone {
 		c.clearUnclean()
@@ -45,11 +43,11 @@ func (c *Policy) checkUncleanRestart(late bool) {
 			return
 		}
 	}
-	p.Unclean.Until = time.Time{}
+	p.Unclean.StopWaiting()
 	if !c.cfg.Fencing {
 		c.log.Critf("node %s restarted without a clean shutdown: the resources that it held (%s) may still run there, and from now on also on %s; only fencing could rule that out",
 			p.Name, p.Unclean.Classes, c.cfg.Node)
-		p.Unclean.Classes = model.HoldNone
+		p.Unclean.Explained(p.Unclean.Classes)
 		return
 	}
 	if s := p.Fence(); s != nil && s.Generation >= p.Unclean.Gen {
@@ -61,7 +59,7 @@ func (c *Policy) checkUncleanRestart(late bool) {
 
 // clearUnclean records that the peer runs only what it reports.
 func (c *Policy) clearUnclean() {
-	c.other.Unclean = roster.UncleanRestart{}
+	c.other.Unclean.End()
 	c.other.Apply(member.FenceEnded)
 	if c.state == policy.Received && c.other.Claims.Stable {
 		c.startDone("T_RESOURCES(them)")

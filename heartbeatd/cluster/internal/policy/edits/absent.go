@@ -26,14 +26,7 @@ func (ap *Applier) CompleteGroups() {
 		if len(h.Absent) == 0 || ap.clock.Now.Before(h.Retry.At) || ap.groups.Jobs.Pending(g) || len(ap.completable(g)) == 0 {
 			continue
 		}
-		j := ap.groups.Enqueue(model.Adapt, []int{g}, false, func([]int) {})
-		j.Admit = func(groups []int) []int {
-			if j.Start = ap.completable(g); len(j.Start) == 0 || len(groups) == 0 {
-				return nil
-			}
-			h.Absent, h.CompletingSince = h.Absent[len(j.Start):], ap.clock.Now
-			return groups
-		}
+		ap.groups.Complete(g, ap.completable)
 	}
 }
 

@@ -94,38 +94,29 @@ func (ap *Applier) Apply(s Change) {
 			changed = append(changed, i)
 		}
 		if moved := slices.Contains(s.Moved, g.Key); moved || slices.Contains(s.New, g.Key) {
-			ap.groups.Added = append(ap.groups.Added, groups.AddedGroup{Group: i, Moved: moved})
+			ap.groups.Add(groups.AddedGroup{Group: i, Moved: moved})
 		}
 	}
 	if !s.Leftovers && len(changed) == 0 {
 		return
 	}
-	ap.groups.Leftovers = &groups.Leftovers{IDs: s.LeftoverIDs}
-	for g := range ap.groups.Here {
-		if s.Lines == nil || s.Lines[g].Edited {
-			ap.groups.Leftovers.Delays = append(ap.groups.Leftovers.Delays, g)
-		}
-	}
-	ap.postponed = func() { ap.stopLeftovers(changed) }
+	edited := slices.DeleteFunc(ap.groups.All(), func(g int) bool { return s.Lines != nil && !s.Lines[g].Edited })
+	ap.groups.NoteLeftovers(s.LeftoverIDs, edited)
+	ap.postponed = func() { ap.groups.StopLeftovers(changed) }
 	if !ap.life.InMaintenance() {
 		ap.postponed()
 		ap.postponed = nil
 	}
 }
 
-func (ap *Applier) stopLeftovers(changed []int) {
-	ap.groups.Leftovers.Failure = ""
-	ap.groups.Enqueue(model.Adapt, changed, false, func([]int) {}).Delays = ap.groups.Leftovers.Delays
-}
-
 // Retry is hb_cleanup for the stops and starts of an edit.
 func (ap *Applier) Retry() {
 	if ap.groups.Leftovers.Failed() && !ap.life.InMaintenance() {
-		ap.stopLeftovers(nil)
+		ap.groups.StopLeftovers(nil)
 	}
 	for g := range ap.groups.Here {
 		if len(ap.groups.Here[g].Absent) > 0 {
-			ap.groups.Here[g].Retry = groups.Backoff{}
+			ap.groups.Here[g].Retry.Reset()
 		}
 	}
 }
@@ -158,7 +149,7 @@ func (ap *Applier) NewGroupTimers() {
 		return
 	}
 	ap.NewGroupsAt = ap.clock.Now.Add(newGroupPoll)
-	ap.groups.Added = slices.DeleteFunc(ap.groups.Added, func(g groups.AddedGroup) bool { return ap.startNewGroup(g.Group, g.Moved) })
+	ap.groups.SettleAdded(func(g groups.AddedGroup) bool { return ap.startNewGroup(g.Group, g.Moved) })
 }
 
 // startNewGroup starts a new group if it may start now. It returns false if the group must go on waiting.
@@ -175,10 +166,10 @@ func (ap *Applier) startNewGroup(g int, moved bool) bool {
 	}
 	ap.log.Infof("group %s is new on this node: starting it", ap.cfg.Groups[g].Label())
 	j := ap.gate.Start([]int{g}, false, func(failed []int) { ap.policy.StartEnded(failed) })
-	j.StillWanted = func() bool {
+	j.OnlyIf(func() bool {
 		w, _ := ap.policy.Owner(g)
 		return w == model.Ours || ap.cfg.Mutated(mutation.StartWhatMoved)
-	}
+	})
 	return true
 }
 

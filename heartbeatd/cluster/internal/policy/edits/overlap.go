@@ -83,7 +83,12 @@ func (ap *Applier) resolveOverlap(p *roster.Peer, g int) {
 		if ap.policy.PerGroup() {
 			ap.policy.GiveUp(g)
 		} else { // This node keeps the class, so the gate starts what the peer does not have.
-			ap.groups.Enqueue(model.Release, []int{g}, false, func(stuck []int) { ap.groups.Here[g].Deferred = len(stuck) == 0 })
+			ap.groups.Enqueue(model.Release, []int{g}, false, func(stuck []int) {
+				ap.groups.CancelDeferred(g)
+				if len(stuck) == 0 {
+					ap.groups.Here[g].Defer()
+				}
+			})
 		}
 		return
 	}

@@ -2,7 +2,6 @@ package edits
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 )
 
 // ApplyStoppedLines stops, parks and resumes groups. It needs no timer of its own, because each heartbeat runs it.
@@ -12,9 +11,7 @@ func (ap *Applier) ApplyStoppedLines() {
 		switch h := &ap.groups.Here[g]; {
 		case ap.cfg.NoResources:
 		case ap.groups.LeftToOperator(g):
-			if h.Parked = true; h.Reason == groups.StoppedOnRequest {
-				h.Set(model.GroupStopped, "")
-			}
+			h.Park()
 		case h.Parked:
 			ap.resumeGroup(g)
 		case ap.cfg.Groups[g].Disabled && h.State != model.GroupStuck && !ap.groups.Jobs.Pending(g) && !ap.gate.Refuses():
@@ -35,9 +32,10 @@ func (ap *Applier) resumeGroup(g int) {
 		return // A peer may still have the line.
 	}
 	if w, _ := ap.policy.Owner(g); w == model.Ours && !ap.groups.Jobs.Pending(g) && !ap.gate.Refuses() {
-		ap.groups.Here[g].Deferred = true
+		ap.groups.Here[g].Defer()
 	}
 	if !ap.recovery.Owns(g) && (!ap.cfg.FindStrays || ap.strays.Inspect(g)) {
-		ap.groups.Here[g].Parked, ap.roster.KeepaliveAt = false, ap.clock.Now
+		ap.groups.Here[g].Unpark()
+		ap.roster.HeartbeatSoon()
 	}
 }

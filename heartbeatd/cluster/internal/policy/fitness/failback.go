@@ -3,7 +3,6 @@ package fitness
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
@@ -33,16 +32,7 @@ func (fj *Judge) MayFailBack(home *roster.Peer, groups []int) bool {
 
 // FailbackTimers pauses failback_delay while this node or the preferred node is in maintenance mode.
 func (fj *Judge) FailbackTimers() {
-	if fj.cfg.FailbackDelay == 0 {
-		return
-	}
-	for _, p := range fj.roster.Nodes {
-		switch still := fj.life.InMaintenance() || p.InMaintenance(); {
-		case still && p.MaintenanceAt.IsZero():
-			p.MaintenanceAt = fj.clock.Now
-		case !still && !p.MaintenanceAt.IsZero():
-			p.ActiveAt = p.ActiveAt.Add(fj.clock.Now.Sub(model.Later(p.MaintenanceAt, p.ActiveAt)))
-			p.MaintenanceAt = time.Time{}
-		}
+	if fj.cfg.FailbackDelay != 0 {
+		fj.roster.DiscountMaintenance()
 	}
 }

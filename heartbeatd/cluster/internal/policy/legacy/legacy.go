@@ -94,7 +94,7 @@ func (l *Policy) PeerActive(p *roster.Peer) {
 		return
 	}
 	if p.Heartbeatd { // This protocol has no reports, so the peer learns only from a status which groups run here.
-		l.reports.RepeatAt = time.Time{}
+		l.reports.RepeatSoon()
 		l.out.SendStatus()
 	}
 	for _, g := range l.cfg.GroupsOf(l.cfg.Node) {
@@ -201,12 +201,12 @@ func (l *Policy) requested(p *roster.Peer, key string) {
 		answer(own)
 	})
 	// The job may only have waited for other scripts. If a needless stop failed, this node would keep a group that the peer runs.
-	j.StillWanted = func() bool {
+	j.OnlyIf(func() bool {
 		if l.groups.Here[g].State != model.GroupStopped {
 			own = "yes"
 		}
 		return own == "yes"
-	}
+	})
 }
 
 func (l *Policy) MayHold(p *roster.Peer) bool { return !p.ShutDown() }
@@ -223,7 +223,7 @@ func (l *Policy) takeAll() {
 		}
 		l.log.Infof("mach_down takeover complete.")
 	})
-	j.StillWanted = l.alone
+	j.OnlyIf(l.alone)
 }
 
 func (l *Policy) TakeOver(*roster.Peer) { l.takeAll() }

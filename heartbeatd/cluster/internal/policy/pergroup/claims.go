@@ -79,7 +79,7 @@ func (k *Policy) maybeStable() {
 	k.state = policy.Stable
 	k.log.Infof("local resource transition completed.")
 	k.log.Infof("Initial resource acquisition complete (%s)", "all nodes reported")
-	k.life.InitialStartLogged = true
+	k.life.CompleteInitialStart()
 	k.soon()
 }
 
@@ -337,20 +337,20 @@ func (k *Policy) Stop() {
 	k.report("shutdown")
 	var stuck []int
 	pending := 0
-	release := func(groups []int) *groups.Job {
+	release := func(list []int, alone bool) {
 		pending++
-		return k.groups.Enqueue(model.Release, groups, false, func(failed []int) {
+		k.groups.Submit(groups.Job{Kind: model.Release, Groups: list, Alone: alone, Done: func(failed []int) {
 			stuck = append(stuck, failed...)
 			if pending--; pending == 0 {
 				k.stopped(stuck)
-			} else if len(groups) == 1 && len(failed) == 0 {
-				k.releaseEarly(groups[0])
+			} else if len(list) == 1 && len(failed) == 0 {
+				k.releaseEarly(list[0])
 			}
-		})
+		}})
 	}
-	k.groups.InBatches(k.groups.All(), func(groups []int) { release(groups) })
+	k.groups.InBatches(k.groups.All(), func(groups []int) { release(groups, false) })
 	if pending == 0 || k.groups.Leftovers != nil { // These belong to no group, and must have stopped too.
-		release(nil).Alone = true
+		release(nil, true)
 	}
 }
 

@@ -74,7 +74,7 @@ func (k *Policy) FencedBy(from *roster.Peer, m *message.Message) {
 		}
 		return
 	}
-	p.Claims.Groups.FencedAt = k.clock.Now
+	p.Claims.FencedByOther(k.clock.Now)
 }
 
 // noteOwner notes that p has group i.
@@ -194,9 +194,7 @@ func (k *Policy) readFenceReport(m *message.Message) {
 			return
 		}
 		// This node has missed an incarnation of p. Any fencing that it knows of was for an earlier one.
-		p.SetGeneration(gen)
-		p.DeclaredGen = gen
-		p.FormerSeq, p.StatusSeq, p.ReportSeq, p.Report.Seq = 0, 0, 0, 0 // Otherwise its messages would be dropped as older ones.
+		p.MissedIncarnation(gen)
 		if p.RunsNothing() {
 			p.Apply(member.OtherIncarnation)
 			k.soon()

@@ -77,7 +77,7 @@ func (k *Policy) Readmit(g int) bool {
 	if k.state != policy.Stable {
 		return false
 	}
-	h.Set(model.GroupStopped, "")
+	h.ClearFailedStart()
 	return true
 }
 

@@ -239,15 +239,14 @@ func (k *Policy) settle(p *roster.Peer, tell bool) {
 		}
 	}
 	if len(kept) > 0 && !k.clock.Now.Before(p.NextClaimAt) {
-		p.NextClaimAt = k.clock.Now.Add(time.Second)
+		p.ClaimRepeated(k.clock.Now)
 		k.out.AnnounceGroups(kept)
 		k.report("")
 	}
 }
 
 func (k *Policy) PeerReturned(p *roster.Peer) {
-	p.Claims.Known, p.Claims.Stable = false, false
-	p.Claims.Groups.FencedAt = time.Time{}
+	p.Claims.ReturnedWithGroups()
 	k.report("partition")
 	k.soon()
 }
@@ -262,7 +261,6 @@ func (k *Policy) PeerRestarted(p *roster.Peer) {
 	if k.pair() != nil {
 		p.NoteRestart(k.clock.Now) // If the restart was unclean, classic takes over and resolves it.
 	}
-	held := p.Claims.Groups.Held
 	for i := range k.placed {
 		if g := &k.placed[i]; g.waiting[p] { // The new incarnation will not answer.
 			k.dropClaim(g)
@@ -271,8 +269,7 @@ func (k *Policy) PeerRestarted(p *roster.Peer) {
 			g.lastEnd = k.clock.Now.Add(-k.cfg.Deadtime)
 		}
 	}
-	p.Claims.Forget()
-	p.Claims.Groups.Held = held
+	p.Claims.RestartedWithGroups()
 	k.soon()
 }
 
@@ -281,7 +278,7 @@ func (k *Policy) PeerRestarted(p *roster.Peer) {
 func (k *Policy) MayHold(p *roster.Peer) bool { return !p.ShutDown() }
 
 func (k *Policy) TakeOver(p *roster.Peer) {
-	p.Unclean = roster.UncleanRestart{}
+	p.Unclean.End()
 	for i := range k.placed {
 		g := &k.placed[i]
 		if k.has(p, i) {
@@ -304,8 +301,7 @@ func (k *Policy) TakeOver(p *roster.Peer) {
 }
 
 func (k *Policy) PeerLeft(p *roster.Peer) {
-	p.Claims.Forget()
-	p.Claims.Known = true
+	p.Claims.ReleasedAllGroups()
 	for i := range k.placed {
 		g := &k.placed[i]
 		if g.grantee == p {

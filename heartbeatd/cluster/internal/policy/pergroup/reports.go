@@ -88,7 +88,7 @@ func (k *Policy) Starting(p *roster.Peer, m *message.Message) {
 		return
 	}
 	if k.roster.AcceptReport(p, m) { // its report may have overtaken it
-		p.Claims.Stable = false
+		p.Claims.InTransition()
 	}
 	if k.pair() != nil && !p.HasReported() {
 		k.report("partition") // The answer shows which policy the peer supports.
@@ -101,7 +101,7 @@ func (k *Policy) Resource(p *roster.Peer, m *message.Message) {
 	if p == k.roster.Self {
 		return
 	}
-	r := &p.Claims
+	r := p.Claims
 	r.Known = true
 	r.Holds, _ = model.ParseClass(m.Get("rsc_hold"))
 	info := m.Get("info")
@@ -112,24 +112,26 @@ func (k *Policy) Resource(p *roster.Peer, m *message.Message) {
 		r.Stable = s == "1" && !p.Leaving()
 	}
 	if _, ours := m.Lookup("hbd_groups"); ours {
-		v := &r.Groups
+		v, offers := r.Groups, make([]string, len(k.names))
 		v.Held, v.Took = k.parse(m.Get("hbd_groups")), k.parse(m.Get("hbd_took"))
 		v.Away, v.Failed, v.Claims = k.parse(m.Get("hbd_away")), k.parse(m.Get("hbd_failed")), k.parse(m.Get("hbd_claims"))
 		v.Others = nil
 		if list, ok := m.Lookup("hbd_others"); ok {
 			v.Others = k.parse(list)
 		}
-		v.Offers = make([]string, len(k.names))
 		for _, w := range strings.Fields(m.Get("hbd_offers")) {
 			if name, node, ok := strings.Cut(w, ">"); ok {
 				if i, known := k.index[name]; known {
-					v.Offers[i] = node
+					offers[i] = node
 				}
 			}
 		}
+		v.Offers = offers
+		r.Groups = v
 	} else {
-		k.guess(p)
+		r.Groups = k.guess(p, r.Holds)
 	}
+	p.Claims.Reported(r)
 	k.readFenceReport(m)
 	for i := range k.placed {
 		g := &k.placed[i]
@@ -153,16 +155,16 @@ func (k *Policy) Resource(p *roster.Peer, m *message.Message) {
 }
 
 // guess derives the group lists of a peer that reports only classes, as Heartbeat 3.0.6 does.
-func (k *Policy) guess(p *roster.Peer) {
-	v := &p.Claims.Groups
-	*v = roster.GroupClaims{Held: make([]bool, len(k.names)), Took: make([]bool, len(k.names))}
+func (k *Policy) guess(p *roster.Peer, holds model.Class) roster.GroupClaims {
+	held := make([]bool, len(k.names))
 	for i, g := range k.cfg.Groups {
 		if g.Home == p.Name {
-			v.Held[i] = p.Claims.Holds&model.HoldLocal != 0
+			held[i] = holds&model.HoldLocal != 0
 		} else if home := k.roster.ByName[g.Home]; home == nil || !home.Alive() {
-			v.Held[i] = p.Claims.Holds&model.HoldForeign != 0
+			held[i] = holds&model.HoldForeign != 0
 		}
 	}
+	return roster.GroupClaims{Held: held, Took: make([]bool, len(k.names))}
 }
 
 // jobEnded reports the result of a job. While others run, one report serves all that end within reportDelay.

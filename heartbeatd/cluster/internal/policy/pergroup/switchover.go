@@ -79,7 +79,7 @@ func (k *Policy) releaseFor(p *roster.Peer, chosen func(i int) bool) {
 		if p == k.roster.Self {
 			g.away = false
 			if k.groups.Here[i].State == model.GroupFailed {
-				k.groups.Here[i].SetState(model.GroupStopped)
+				k.groups.Here[i].AllowRequestedStart()
 			}
 		} else if g.held && !k.roster.Allowed(p, i) {
 			k.log.Warnf("group %s stays on this node: haext.cf does not allow it to run on %s", k.cfg.Groups[i].Label(), p.Name)

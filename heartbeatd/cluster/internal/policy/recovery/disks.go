@@ -38,10 +38,10 @@ func (rr *Rules) Evacuate() {
 		}
 		d, wait := e.Decide()
 		if d.Reason != state.Reason {
-			state.Reason, state.Since = d.Reason, rr.clock.Now
+			state.ReasonChanged(rr.clock.Now, d.Reason)
 		}
 		if state.Retry.Failures > 0 && rr.storage.MirrorsWith(g).InSync() {
-			state.Retry = groups.Backoff{}
+			state.Retry.Reset()
 		}
 		if d.Verdict == arbiter.Stay || rr.clock.Now.Sub(state.Since) < wait || rr.roster.PeerLate() {
 			continue
@@ -124,8 +124,8 @@ func evictedPeer(m mirror.MirrorView) bool {
 // recallStandby reconnects an evicted standby when the active node cannot serve. The drbdd of each node delays that connection,
 // so each node gives its own hint, and repeats it after each deadtime. The usual rules then decide about the failover.
 func (rr *Rules) recallStandby(g int) {
-	p, last := rr.roster.Other(), &rr.groups.Here[g].Evacuation.RecalledAt
-	if rr.roster.Recent(*last) || rr.life.InMaintenance() || rr.cfg.FailedStay || !p.Available() || p.InMaintenance() {
+	p, state := rr.roster.Other(), &rr.groups.Here[g].Evacuation
+	if rr.roster.Recent(state.RecalledAt) || rr.life.InMaintenance() || rr.cfg.FailedStay || !p.Available() || p.InMaintenance() {
 		return
 	}
 	failsHere := rr.services.Failing(g) || rr.carriers.Lacks(rr.roster.Self.Index, g) || !rr.ipfail.Next().IsZero() && !rr.clientnet.ReachesAll()
@@ -137,7 +137,7 @@ func (rr *Rules) recallStandby(g int) {
 	for _, m := range rr.storage.MirrorsWith(g) {
 		c := rr.storage.Copies.Find(m.Resource())
 		if failsHere && evictedPeer(m) || failsThere && m.Slow != "" && !m.Connected() && c != nil && c.Record == arbiter.Stale {
-			*last = rr.clock.Now
+			state.Recalled(rr.clock.Now)
 			rr.out.RecallStandby(m.Resource())
 		}
 	}

@@ -39,7 +39,7 @@ func (rr *Rules) PreconditionTimers() {
 		}
 		if done := rr.policy.StartAgain(g); done {
 			rr.log.Infof("the disk or network that group %s lacked on %s has arrived: its failed start is cleared", rr.cfg.Groups[g].Label(), rr.cfg.Node)
-			h.Precondition = groups.PreconditionMet
+			h.NotePrecondition(groups.PreconditionMet)
 			rr.failedOps.Started(g)
 			rr.services.ForgetFailedStart(g)
 		}

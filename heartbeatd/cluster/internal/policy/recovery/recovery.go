@@ -199,13 +199,12 @@ func (rr *Rules) MayRunInPart(groups []int) (keep []int) {
 // Restart queues a job that is dropped if the group is no longer ours when its turn comes.
 func (rr *Rules) Restart(monitor, from int, only bool) {
 	g := rr.cfg.Monitors[monitor].Group
-	j := rr.groups.Enqueue(model.Restart, []int{g}, false, func([]int) {})
-	j.From, j.Only, j.Monitor = from, only, monitor
-	j.StillWanted = func() bool { return (rr.Keeps(g) && rr.gate.IsOurs(g)) || rr.cfg.Mutated(mutation.RestartUnasked) }
+	j := rr.groups.Submit(groups.Job{Kind: model.Restart, Groups: []int{g}, From: from, Only: only, Monitor: monitor, Done: func([]int) {}})
+	j.OnlyIf(func() bool { return (rr.Keeps(g) && rr.gate.IsOurs(g)) || rr.cfg.Mutated(mutation.RestartUnasked) })
 }
 
 // Restore queues a job that is dropped if the group no longer runs here when its turn comes.
 func (rr *Rules) Restore(g int, cancelled func()) {
 	j := rr.groups.Enqueue(model.Restore, []int{g}, false, func([]int) { cancelled() })
-	j.StillWanted = func() bool { return rr.Keeps(g) }
+	j.OnlyIf(func() bool { return rr.Keeps(g) })
 }

@@ -64,7 +64,9 @@ func (ev *Voter) Timers() {
 	case p == nil:
 		return
 	case ev.votes.Enforced():
-		ev.votes.Of(p).Joined = ev.votes.Of(p).Joined || ev.witness.Agreed() && !leaving
+		if ev.witness.Agreed() && !leaving {
+			ev.votes.Of(p).Agreed()
+		}
 		ev.witness.Agree(leaving)
 		ev.witness.ReportOutage()
 		if !ev.clones.MayBeClone() {

@@ -31,7 +31,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
-	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
@@ -64,7 +63,6 @@ type Policy interface {
 
 // Outlet is what this package can request of the node.
 type Outlet interface {
-	fencing.Outlet
 	AlertFenced(node, reason string)
 	AlertNotFenced(node, reason string)
 	DistrustDevice(node string)
@@ -114,12 +112,12 @@ type Deps struct {
 
 // New returns the initial state.
 func New(d Deps) *Controller {
-	for _, p := range d.Roster.Others {
-		p.Fencing.Target = fencing.NewTarget(p.Name, d.Out)
-	}
 	return &Controller{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, clientnet: d.ClientNet,
 		reports: d.Reports, votes: d.Votes, storage: d.Storage, witness: d.Witness, policy: d.Policy, out: d.Out}
 }
+
+// SkipWait ends wait_for_peer before it has begun.
+func (f *Controller) SkipWait() { f.WaitOver = true }
 
 func (f *Controller) Evidence(p *roster.Peer) arbiter.Failover {
 	e := arbiter.Failover{
@@ -146,7 +144,7 @@ func (f *Controller) PeerFenced(p *roster.Peer) {
 	e.Fence = arbiter.Fenced
 	d := e.Decide()
 	if d.Verdict == arbiter.AwaitQuorum {
-		f.votes.Of(p).Off = max(f.votes.Of(p).Off, arbiter.KnownOff)
+		f.votes.Of(p).ProvedOff(arbiter.KnownOff)
 	}
 	f.Apply(p, d)
 }
@@ -164,7 +162,7 @@ func (f *Controller) Reconsider(p *roster.Peer) {
 	case p.ShutDown():
 		f.takeOverReleased(p)
 	case !p.DeclaredDead():
-		f.votes.Of(p).Failover = arbiter.NoFailover
+		f.votes.Of(p).Decided(arbiter.NoFailover)
 	default:
 		if d := f.Evidence(p).Decide(); d.Verdict != f.votes.Of(p).Failover {
 			f.Apply(p, d)
@@ -174,7 +172,7 @@ func (f *Controller) Reconsider(p *roster.Peer) {
 
 // Apply carries out a failover decision. It is the only way to take over groups that a peer has not released.
 func (f *Controller) Apply(p *roster.Peer, d arbiter.Decision[arbiter.FailoverVerdict]) {
-	f.votes.Of(p).Failover = d.Verdict
+	f.votes.Of(p).Decided(d.Verdict)
 	why := d.Reason.About(p.Name)
 	withoutFencing := func(result string) {
 		f.out.Send(message.New("t", "stonith", "node", p.Name, "result", result))
@@ -243,8 +241,8 @@ func (f *Controller) PeerLeft(p *roster.Peer, m *message.Message) {
 		return
 	}
 	f.votes.ReadState(p, m.Get(votes.FieldQuorum))
-	f.votes.Of(p).Off, f.votes.Of(p).Failover = arbiter.MayRun, arbiter.AwaitQuorum
+	f.votes.Of(p).AwaitQuorum(arbiter.MayRun)
 	if f.votes.Of(p).State.Word == quorum.Out {
-		f.votes.Of(p).Off = arbiter.KnownOff
+		f.votes.Of(p).ProvedOff(arbiter.KnownOff)
 	}
 }

@@ -87,7 +87,7 @@ func (f *Controller) fenced(p *roster.Peer, generation uint64) {
 		return
 	}
 	again := p.FencedHere() && p.RunsNothing()
-	p.Fencing.FencedGen, p.Fencing.FencedAt = p.Generation(), f.clock.Now
+	p.Fenced(f.clock.Now)
 	for _, m := range f.storage.Tracked() {
 		m.Fenced(f.clock.Now)
 	}
@@ -174,9 +174,7 @@ func (f *Controller) AcceptsAfterFence(p *roster.Peer) bool {
 	if !p.FencedHere() || f.cfg.Mutated(mutation.BelieveDevices) {
 		return true
 	}
-	if !p.Fencing.HeardAt.After(p.Fencing.FencedAt) {
-		p.Fencing.HeardAt = f.clock.Now
-	}
+	p.HeardAfterFence(f.clock.Now)
 	// Delayed or replayed heartbeats arrive in one burst, whereas a running node goes on sending.
 	if f.clock.Now.Sub(p.Fencing.FencedAt) < InFlight || f.clock.Now.Sub(p.Fencing.HeardAt) < f.cfg.Keepalive/2 || !p.Proved() {
 		return false
@@ -192,7 +190,7 @@ func (f *Controller) AcceptsAfterFence(p *roster.Peer) bool {
 func (f *Controller) RetrySpared() {
 	for _, p := range f.roster.Others {
 		if s := p.Fence(); s.Waits() && s.Spared && !f.storage.PeerConnected() {
-			s.RetryAt = f.clock.Now
+			s.RetryNow(f.clock.Now)
 		}
 	}
 }

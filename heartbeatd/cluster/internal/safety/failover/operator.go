@@ -30,7 +30,7 @@ func (f *Controller) CheckOff(node string) error {
 
 // ConfirmOff applies the confirmation of the operator that p is powered off.
 func (f *Controller) ConfirmOff(p *roster.Peer) {
-	p.Fencing.DeclaredOff = true
+	p.DeclareOff()
 	if f.storage.Lease() > 0 {
 		f.log.Warnf("failover_lease is overridden for %s", p.Name)
 	} else if !f.votes.Enforced() && !p.FencePending() {
@@ -39,12 +39,12 @@ func (f *Controller) ConfirmOff(p *roster.Peer) {
 	}
 	if f.votes.Enforced() && (f.votes.Of(p).Off == arbiter.MayRun || f.votes.NeedsVoteAgainst(p)) {
 		f.log.Warnf("the operator has declared that %s is powered off", p.Name)
-		f.votes.Of(p).Off, f.votes.Of(p).Failover = arbiter.DeclaredOff, arbiter.AwaitQuorum
+		f.votes.Of(p).AwaitQuorum(arbiter.DeclaredOff)
 	}
 	// An agent that is still running is left to finish; its result no longer counts.
 	if s := p.Fence(); s != nil {
 		f.log.Warnf("the operator has confirmed that %s is powered off, so it counts as fenced", p.Name)
-		s.Generation = p.Generation()
+		s.Retarget(p.Generation())
 		f.out.Send(message.New("t", "stonith", "node", p.Name, "result", "OK", model.FieldHeartbeatd+"_gen", model.Hex(s.Generation)))
 		f.out.AlertFenced(p.Name, "the operator has confirmed that "+p.Name+" is powered off")
 		f.fenced(p, s.Generation)

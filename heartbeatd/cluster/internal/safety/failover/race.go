@@ -19,7 +19,7 @@ import (
 // Measured records how long the fence device needs to cut the power of a node.
 func (f *Controller) Measured(node string, took time.Duration) {
 	if p := f.roster.OtherNode(node); p != nil {
-		p.Fencing.Took = took
+		p.Fencing.Measured(took)
 	}
 }
 
@@ -76,7 +76,8 @@ func (f *Controller) reportRace(m *message.Message) {
 	for _, p := range f.roster.Others {
 		r.Took = max(r.Took, p.Fencing.Took)
 		if f.concedes(p) {
-			r.Concedes, p.Fencing.ConcededAt = true, f.clock.Now
+			r.Concedes = true
+			p.Fencing.Concede(f.clock.Now)
 		}
 	}
 	if r != (fencing.Report{}) {
@@ -93,7 +94,7 @@ func (f *Controller) concedes(p *roster.Peer) bool {
 
 // receiveRace reads fencing.Field. The lease changes only here, so a measurement cannot end it during a failover.
 func (f *Controller) receiveRace(p *roster.Peer, m *message.Message) {
-	p.Fencing.Peer = fencing.ParseReport(m.Get(fencing.Field))
+	p.Fencing.Receive(m.Get(fencing.Field))
 	e := f.timings()
 	if f.storage.Copies != nil {
 		f.storage.Copies.ExtendLease(f.clock.Now, e.LeastLease())
@@ -117,7 +118,7 @@ func (f *Controller) defend(p *roster.Peer) {
 	f.log.Infof("fencing node %s although it holds no groups: it may still be alive and would then fence this node", p.Name)
 	f.Fence(p)
 	if s := p.Fence(); s != nil {
-		s.TriesLeft = fencing.DefenceTries
+		s.OnlyDefends()
 	}
 }
 

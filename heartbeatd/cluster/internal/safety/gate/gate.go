@@ -205,14 +205,12 @@ func (t *Gate) peerReason(p *roster.Peer, g int) Reason {
 
 // Start queues the start of groups. Nothing else acquires a group. done is called with the groups whose scripts have
 // failed; those that the gate has dropped or deferred are not among them. taking says that this is a failover.
-func (t *Gate) Start(groups []int, taking bool, done func(failed []int)) *groups.Job {
+func (t *Gate) Start(list []int, taking bool, done func(failed []int)) *groups.Job {
 	if t.Refuses() {
-		groups = nil // Otherwise the groups would be reported to the peers as starting.
+		list = nil // Otherwise the groups would be reported to the peers as starting.
 	}
-	groups = slices.DeleteFunc(slices.Clone(groups), t.groups.StaysStopped) // resumeGroup makes up for these starts.
-	j := t.groups.Enqueue(model.Acquire, groups, taking, done)
-	j.Admit = t.admit
-	return j
+	list = slices.DeleteFunc(slices.Clone(list), t.groups.StaysStopped) // resumeGroup makes up for these starts.
+	return t.groups.Submit(groups.Job{Kind: model.Acquire, Groups: list, Failover: taking, Done: done, Admit: t.admit})
 }
 
 // HoldsBack reports whether the start j, which is first in the queue, must wait for quorum. It also waits if the peer has
@@ -222,7 +220,7 @@ func (t *Gate) HoldsBack(j *groups.Job) bool {
 		return false
 	}
 	if !t.votes.MayStart() || (j.Waited && t.votes.TakenMeanwhile(j.Groups)) {
-		j.Waited = true
+		j.WaitForQuorum()
 		return true
 	}
 	return false
@@ -234,12 +232,12 @@ func (t *Gate) admit(groups []int) (admitted []int) {
 		return nil
 	}
 	for _, g := range groups {
-		b := t.groupBlocker(g)
-		t.groups.Here[g].Deferred = b.Blocks()
-		if b.Blocks() {
+		if b := t.groupBlocker(g); b.Blocks() {
+			t.groups.Here[g].Defer()
 			t.logReason(g, b)
 		} else {
-			_, t.groups.Here[g].Absent, _ = t.Divide(g)
+			_, withheld, _ := t.Divide(g)
+			t.groups.Here[g].AdmitStart(withheld)
 			admitted = append(admitted, g)
 		}
 	}
@@ -252,9 +250,9 @@ func (t *Gate) StartDeferred() {
 	for _, g := range t.groups.Deferred() {
 		switch w, _ := t.policy.Owner(g); {
 		case w == model.Theirs || t.Refuses(): // The end of maintenance mode starts what this node holds.
-			t.groups.Here[g].Deferred = false
+			t.groups.CancelDeferred(g)
 		case w == model.Ours && !t.groups.Jobs.Pending(g) && !t.Blocker(g).Blocks() && !t.lingersElsewhere(g):
-			t.groups.Here[g].Deferred = false
+			t.groups.CancelDeferred(g)
 			ready = append(ready, g)
 		}
 	}

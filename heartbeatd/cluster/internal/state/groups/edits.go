@@ -24,6 +24,32 @@ type Leftovers struct {
 
 func (l *Leftovers) Failed() bool { return l != nil && l.Failure != "" }
 
+func (tb *Table) Add(g AddedGroup) { tb.Added = append(tb.Added, g) }
+func (tb *Table) SettleAdded(settle func(AddedGroup) bool) {
+	tb.Added = slices.DeleteFunc(tb.Added, settle)
+}
+func (tb *Table) NoteLeftovers(ids []string, delays []int) {
+	tb.Leftovers = &Leftovers{IDs: ids, Delays: delays}
+}
+
+// StopLeftovers queues the job that stops the leftovers, and adapts the changed groups.
+func (tb *Table) StopLeftovers(changed []int) {
+	tb.Leftovers.Failure = ""
+	tb.Submit(Job{Kind: model.Adapt, Groups: changed, Done: func([]int) {}, Delays: tb.Leftovers.Delays})
+}
+
+// Complete queues the start of the first absent resources of group g. When it is the job's turn, ready returns them.
+func (tb *Table) Complete(g int, ready func(g int) []int) {
+	h, j := &tb.Here[g], tb.Enqueue(model.Adapt, []int{g}, false, func([]int) {})
+	j.Admit = func(groups []int) []int {
+		if j.Start = ready(g); len(j.Start) == 0 || len(groups) == 0 {
+			return nil
+		}
+		h.Absent, h.CompletingSince = h.Absent[len(j.Start):], tb.clock.Now
+		return groups
+	}
+}
+
 // IsNew reports whether a reload has added group g, which starts as soon as that is safe.
 func (tb *Table) IsNew(g int) bool {
 	return slices.ContainsFunc(tb.Added, func(x AddedGroup) bool { return x.Group == g && !x.Moved })

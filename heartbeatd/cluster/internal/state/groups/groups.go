@@ -2,6 +2,12 @@
 //
 // The jobs of one group run in the order of their requests. Otherwise a stop could overtake the start that it has to undo.
 // Starts are queued only through package gate.
+//
+// Other packages read the fields, and change them only through methods. These invariants hold after each step:
+//
+//   - A group that is starting or stopping has a running job, unless it is Interrupted. Otherwise it would stay so for ever.
+//   - A running group is not Deferred, and a queued stop cancels the deferred start.
+//   - Queue.Pending is true exactly for the groups of queued and running jobs.
 package groups
 
 import (
@@ -52,7 +58,7 @@ func New(d Deps) *Table {
 		Here: make([]Group, len(d.Conf.Groups)), Jobs: Queue{counts: map[int]int{}}}
 }
 
-// Group is the state of one group on this node. Change State only through Set or SetState.
+// Group is the state of one group on this node.
 type Group struct {
 	State  model.GroupState
 	Reason string  // why it failed, or does not run
@@ -136,12 +142,6 @@ func (b *Backoff) Failed(now time.Time) {
 	b.Failures++
 }
 
-// Set changes the state. why is the reason that the group does not run, or "".
-func (g *Group) Set(s model.GroupState, why string) { g.State, g.Reason = s, why }
-
-// SetState changes the state but keeps the reason of an earlier failure, which is valid until the job ends.
-func (g *Group) SetState(s model.GroupState) { g.Set(s, g.Reason) }
-
 func (tb *Table) All() []int {
 	all := make([]int, len(tb.Here))
 	for g := range all {
@@ -213,13 +213,6 @@ func (tb *Table) Deferred() (list []int) {
 	return list
 }
 
-// cancelDeferred forgets the deferred starts of groups that are to be stopped.
-func (tb *Table) cancelDeferred(groups []int) {
-	for _, g := range groups {
-		tb.Here[g].Deferred = false
-	}
-}
-
 // Lacks reports whether resource r is absent.
 func (g *Group) Lacks(r int) bool {
 	return slices.ContainsFunc(g.Absent, func(a plan.Absent) bool { return a.Resource == r })
@@ -228,14 +221,6 @@ func (g *Group) Lacks(r int) bool {
 // Awaits reports whether resource r is absent, and does not belong to this node yet.
 func (g *Group) Awaits(r int) bool {
 	return slices.ContainsFunc(g.Absent, func(a plan.Absent) bool { return a.Resource == r && a.Origin != plan.Own })
-}
-
-// StoppedByHand records that the operator has stopped these groups, which this node still owns.
-func (tb *Table) StoppedByHand(groups []int) {
-	for _, g := range groups {
-		tb.Here[g].Set(model.GroupStopped, StoppedOnRequest)
-		tb.Here[g].Interrupted = false
-	}
 }
 
 func (tb *Table) AllRun(groups []int) bool {
@@ -256,11 +241,4 @@ func (tb *Table) InterruptedTroubles() (list []model.Trouble) {
 		}
 	}
 	return list
-}
-
-// RepeatFailed starts group g as soon as the gate opens, if its last start has failed.
-func (tb *Table) RepeatFailed(g int) {
-	if tb.Here[g].State == model.GroupFailed {
-		tb.Here[g].Deferred = true
-	}
 }

@@ -53,7 +53,7 @@ func (j *Queue) Releases() (groups []int) {
 // ForgetStarts removes groups that now belong to another node from the queued and deferred starts.
 func (tb *Table) ForgetStarts(groups []int) {
 	j := &tb.Jobs
-	tb.cancelDeferred(groups)
+	tb.CancelDeferred(groups...)
 	for _, q := range j.Queue {
 		if q.Kind == model.Acquire {
 			j.count(q, -1)
@@ -66,26 +66,58 @@ func (tb *Table) ForgetStarts(groups []int) {
 // Progress records the progress of a running job.
 func (tb *Table) Progress(g int, state model.GroupState) {
 	if g >= 0 && g < len(tb.Here) && len(tb.Jobs.Running) > 0 {
-		tb.Here[g].SetState(state)
+		tb.Here[g].State = state
 	}
 }
 
 // Enqueue queues a job. done is called in the Step in which the job ends.
 func (tb *Table) Enqueue(kind model.JobKind, groups []int, taking bool, done func(failed []int)) *Job {
-	switch {
-	case kind == model.Release:
-		tb.cancelDeferred(groups)
-	case tb.life.Withdrawn != "":
-		groups = nil // A withdrawn machine does not restart, restore or adapt anything either.
-	}
-	tb.Jobs.lastID++
-	j := &Job{ID: tb.Jobs.lastID, Kind: kind, Groups: groups, Failover: taking, Done: done}
+	j := Job{Kind: kind, Groups: groups, Failover: taking, Done: done}
 	if kind == model.Release {
 		j.Admit = tb.spareRepairs
 	}
-	tb.Jobs.Queue = append(tb.Jobs.Queue, j)
-	tb.Jobs.count(j, 1)
-	return j
+	return tb.Submit(j)
+}
+
+// Submit is Enqueue for a job with more options. A stop includes the groups that are left to the operator.
+func (tb *Table) Submit(j Job) *Job {
+	switch {
+	case j.Kind == model.Release:
+		tb.CancelDeferred(j.Groups...)
+	case tb.life.Withdrawn != "":
+		j.Groups = nil // A withdrawn machine does not restart, restore or adapt anything either.
+	}
+	tb.Jobs.lastID++
+	j.ID = tb.Jobs.lastID
+	tb.Jobs.Queue = append(tb.Jobs.Queue, &j)
+	tb.Jobs.count(&j, 1)
+	return &j
+}
+
+func (j *Job) OnlyIf(wanted func() bool) { j.StillWanted = wanted }
+func (j *Job) ForSwitchover()            { j.Direct = true }
+func (j *Job) WaitForQuorum()            { j.Waited = true }
+
+// TakeTurn drops the groups that are no longer wanted or allowed from a job that NextJob has returned.
+func (j *Job) TakeTurn() {
+	if j.StillWanted != nil && !j.StillWanted() {
+		j.Groups = nil
+	}
+	if j.Admit != nil {
+		j.Groups = j.Admit(j.Groups)
+	}
+}
+
+// Cancel removes all groups from a queued job, which still ends in its turn.
+func (tb *Table) Cancel(j *Job) { j.Groups = nil }
+
+// KeepOnlyStops makes all other queued jobs end without running a script.
+func (tb *Table) KeepOnlyStops() {
+	for _, j := range tb.Jobs.Queue {
+		if j.Kind != model.Release {
+			j.OnlyIf(func() bool { return false })
+		}
+	}
 }
 
 // Has reports whether one of the groups is in a running job.

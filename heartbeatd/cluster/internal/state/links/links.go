@@ -9,7 +9,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
 	"example.org/classicha.git/heartbeatd/cluster/internal/ipfail"
 	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
@@ -51,11 +50,6 @@ type Deps struct {
 
 // New returns the initial state.
 func New(d Deps) *Monitor {
-	for _, p := range slices.Concat(d.Roster.Nodes, d.Roster.Pings) {
-		for i := range p.Links {
-			p.Links[i].Health = d.LinkHealth.Add(p.Name, p.Links[i].Name)
-		}
-	}
 	return &Monitor{cfg: d.Conf, clock: d.Clock, log: d.Log, roster: d.Roster, carriers: d.Carriers, ipfail: d.Ipfail, linkHealth: d.LinkHealth,
 		out: d.Out}
 }
@@ -66,7 +60,7 @@ const maxPeerAddrs = 64
 // notePeerAddr lets a later incarnation recognize a peer whose packets it cannot decrypt.
 func (lm *Monitor) notePeerAddr(p *roster.Peer, addr netip.Addr) {
 	if known := lm.cfg.PeerAddrs; addr.IsValid() && p != lm.roster.Self && !p.Ping && p.Proved() && !slices.Contains(known, addr) {
-		lm.cfg.PeerAddrs = append(slices.Clone(known[max(0, len(known)+1-maxPeerAddrs):]), addr)
+		lm.cfg.ReplacePeerAddrs(append(slices.Clone(known[max(0, len(known)+1-maxPeerAddrs):]), addr))
 		lm.out.RememberPeerAddrs(lm.cfg.PeerAddrs)
 	}
 }
@@ -90,22 +84,25 @@ func (lm *Monitor) changed(p *roster.Peer, l *roster.Link) {
 	}
 }
 
+// Receiving is called before each packet is handled.
+func (lm *Monitor) Receiving(sender netip.Addr) { lm.Sender = sender }
+
 // Heard records that a packet of p has arrived on the named link.
 func (lm *Monitor) Heard(p *roster.Peer, name string) {
 	l := p.Link(name)
 	if l == nil {
 		return
 	}
-	l.Last, l.From = lm.clock.Now, lm.Sender.WithZone("").Unmap()
+	wasUp := l.Up
+	l.Heard(lm.clock.Now, lm.Sender)
 	lm.notePeerAddr(p, l.From)
-	if !l.Up {
-		l.Up = true
+	if !wasUp {
 		lm.changed(p, l)
 	}
 }
 
 func (lm *Monitor) Down(p *roster.Peer, l *roster.Link) {
-	l.Up = false
+	l.Lost()
 	lm.changed(p, l)
 }
 
@@ -136,13 +133,12 @@ func (lm *Monitor) Expire(p *roster.Peer) {
 // 12.3). It counts only on the ping node's own link.
 func (lm *Monitor) PingReply(p *roster.Peer, linkName, t string, m *message.Message) {
 	if t != "NS_st" || m.Get("st") != "ping" || linkName != p.Name {
-		lm.log.Counters["dropped: false ping reply"]++
+		lm.log.Count("dropped: false ping reply")
 		return
 	}
-	p.Apply(member.Heard)
-	p.LastStatus = lm.clock.Now
-	if p.Status != model.StatusPing {
-		p.Status = model.StatusPing
+	was := p.Status
+	p.PingAnswered(lm.clock.Now)
+	if was != p.Status {
 		lm.log.Infof("Status update for node %s: status %s", p.Name, p.Status)
 		m := message.New("t", "status", "st", "ping", "src", p.Name, "info", m.Get("info"))
 		lm.out.StatusChanged(m)
@@ -155,7 +151,7 @@ func (lm *Monitor) PingReply(p *roster.Peer, linkName, t string, m *message.Mess
 
 func (lm *Monitor) PingDead(p *roster.Peer) {
 	lm.log.Warnf("node %s: is dead", p.Name)
-	p.Status = model.StatusDead
+	p.PingLost()
 	for i := range p.Links {
 		if p.Links[i].Up {
 			lm.Down(p, &p.Links[i])

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
@@ -51,19 +52,17 @@ func (x *Exchange) OwnSettings() string {
 // fenceDelay need not be equal on all nodes. It is sent because a fencing race depends on whether the peer delays too.
 const fenceDelay = "stonith_delay"
 
-// compare records which settings of p differ from those of this node, and logs each change.
-func (x *Exchange) compare(p *roster.Peer, theirs string) {
-	was := p.Report
-	p.Report.Differences, p.Report.DelaysFencing = nil, false
-	p.Report.NoSettings = !strings.Contains(theirs, " "+settings.SameSettings+"=")
+// compare returns which settings of p differ from those of this node, and logs each change.
+func (x *Exchange) compare(p *roster.Peer, theirs string) (differences []roster.Difference, delaysFencing bool) {
+	was := &p.Report
 	for w := range strings.FieldsSeq(theirs) {
 		name, value, _ := strings.Cut(w, "=")
-		p.Report.DelaysFencing = p.Report.DelaysFencing || name == fenceDelay
+		delaysFencing = delaysFencing || name == fenceDelay
 		if x.cfg.IsSame(name, value) {
 			continue
 		}
 		d := roster.Difference{Name: name, Value: value}
-		p.Report.Differences = append(p.Report.Differences, d)
+		differences = append(differences, d)
 		if was.Differs(name) {
 			continue
 		}
@@ -75,10 +74,11 @@ func (x *Exchange) compare(p *roster.Peer, theirs string) {
 		x.log.Logf(level, "%s: %s", fact, remedy)
 	}
 	for _, d := range was.Differences {
-		if !p.Report.Differs(d.Name) {
+		if !slices.ContainsFunc(differences, func(now roster.Difference) bool { return now.Name == d.Name }) {
 			x.log.Infof("%s is the same here and on %s again", d.File(), p.Name)
 		}
 	}
+	return differences, delaysFencing
 }
 
 // DriftTrouble puts a difference into words. It names both nodes, because it may be read on any machine.

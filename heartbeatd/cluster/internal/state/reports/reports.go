@@ -70,6 +70,10 @@ const (
 	Interval = 5 * time.Second
 )
 
+// Sent records a status with the report, and RepeatSoon makes the next status have it again.
+func (x *Exchange) Sent(report string) { x.LastSent, x.RepeatAt = report, x.clock.Now.Add(Interval) }
+func (x *Exchange) RepeatSoon()        { x.RepeatAt = time.Time{} }
+
 // StoppedElsewhere reports whether every peer either runs nothing, or has the same haresources and reports that it does not run
 // group g. Heartbeat 3.0.6 never reports that.
 func (x *Exchange) StoppedElsewhere(g int) bool {
@@ -86,9 +90,7 @@ func (x *Exchange) StoppedElsewhere(g int) bool {
 // Read stores the fields of a status or a resource report, and reports whether they are the newest of p.
 func (x *Exchange) Read(p *roster.Peer, m *message.Message) bool {
 	p.ReceiveStopped(m)
-	if p.Report.Due.IsZero() || p.Status != model.StatusActive {
-		p.Report.Due = x.clock.Now.Add(2 * Interval)
-	}
+	p.ExpectReport(x.clock.Now.Add(2 * Interval))
 	runs, same := m.Get(FieldRuns), m.Get(FieldSame)
 	if p == x.roster.Self || !p.Proved() || runs == "" && same == "" {
 		return false
@@ -97,7 +99,7 @@ func (x *Exchange) Read(p *roster.Peer, m *message.Message) bool {
 	if seq < p.Report.Seq {
 		return false
 	}
-	pic := &p.Report
+	pic := p.Report
 	pic.Seq, pic.At, pic.Runs, pic.RunsAny = seq, x.clock.Now, runs, model.AnyRuns(runs)
 	pic.Troubles = readTroubles(m.Get(FieldTroubles))
 	pic.Backups, pic.Proofs = m.Get(FieldBackups), m.Get(FieldProofs)
@@ -106,12 +108,14 @@ func (x *Exchange) Read(p *roster.Peer, m *message.Message) bool {
 	readParts(m.Get(FieldParts), pic.Troubles)
 	pic.SendsAlerts = slices.Contains(strings.Fields(same), settings.SameAlerts)
 	pic.PerGroup = slices.Contains(strings.Fields(same), SamePerGroup)
-	x.compare(p, same)
+	pic.NoSettings = !strings.Contains(same, " "+settings.SameSettings+"=")
+	pic.Differences, pic.DelaysFencing = x.compare(p, same)
 	if len(runs) != len(x.cfg.Groups) || pic.Differs(settings.SameResources) {
 		pic.Runs, pic.Proofs = "", ""
 	}
 	pic.Keys, pic.Unchecked = readFingerprints(same), strings.Contains(same, sameUnchecked)
 	pic.OpenEdit = strings.Contains(same, holdings.Open)
+	p.ReportArrived(pic)
 	x.holdings.Compared(p.Index, same, !pic.Differs(settings.SameResources))
 	x.NoteServes(p)
 	return true
@@ -123,15 +127,7 @@ const FieldAbsent = "hbd_absent"
 const FieldBackups = "hbd_backups"
 
 // NoteServes records when p began and stopped serving.
-func (x *Exchange) NoteServes(p *roster.Peer) {
-	serves := x.Serves(p)
-	if p.Serves && !serves {
-		p.StoppedAt = x.clock.Now
-	} else if !p.Serves && serves {
-		p.BeganAt = x.clock.Now
-	}
-	p.Serves = serves
-}
+func (x *Exchange) NoteServes(p *roster.Peer) { p.NoteServes(x.clock.Now, x.Serves(p)) }
 
 // Serves reports whether a part of any group may run on p, according to its own report. p may be this node.
 func (x *Exchange) Serves(p *roster.Peer) bool {

@@ -123,7 +123,7 @@ func (r *Roster) GrantGrace(gap time.Duration) {
 	if gap <= slack {
 		return
 	}
-	r.log.Counters["own pauses"]++
+	r.log.Count("own pauses")
 	r.log.Rarely("own pauses logged", "pause", model.Warn,
 		"this node was suspended for %d ms: it waits for new packets before it declares any node dead", gap.Milliseconds())
 	for _, p := range r.Others {

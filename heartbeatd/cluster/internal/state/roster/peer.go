@@ -47,7 +47,7 @@ type Peer struct {
 	LastStatus    time.Time
 	RestartedAt   time.Time     // when its new incarnation was first seen
 	ActiveAt      time.Time     // since when it is active, not counting time in maintenance mode
-	MaintenanceAt time.Time     // since when maintenance mode has suspended that count
+	maintenanceAt time.Time     // since when maintenance mode has suspended that count
 	HeardAt       time.Time     // when its last new packet of any type arrived
 	Deadtime      time.Duration // its announced deadtime; 0 before its first status
 	GraceUntil    time.Time     // After a suspension of this node, it is not declared dead before this time.

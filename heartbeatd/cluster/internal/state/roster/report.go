@@ -10,27 +10,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 )
 
-// GroupClaims is what a peer has reported about each group.
-type GroupClaims struct {
-	Held, Took, Away, Failed, Claims []bool
-	Others                           []bool    // it has the group in its haresources, and does not hold it
-	Offers                           []string  // to which node the group is reserved
-	FencedAt                         time.Time // when another node reported fencing it, before this node declared it dead
-}
-
-// Claims is what a peer has reported about its resources. The policy reads the reports, and decides how much of
-// them stays valid when the peer's state changes.
-type Claims struct {
-	Known    bool // The current incarnation has sent a report, and no partition has ended since.
-	Stable   bool // The peer has reported that none of its resources are in transition.
-	Holds    model.Class
-	Took     model.Class // A heartbeatd peer holds these classes because it has declared this node dead.
-	Failed   []string    // These are the keys of the groups that a heartbeatd peer could not start.
-	MayHold  bool        // The peer may run something although it reports nothing, because it is releasing it.
-	EverHeld bool
-	Groups   GroupClaims
-}
-
 // Report has the fields that a heartbeatd peer adds to Heartbeat's messages.
 type Report struct {
 	Due time.Time // A peer that has sent no report by this time runs a release without reports.
@@ -75,12 +54,6 @@ type StoppedReport struct {
 	generation, seq uint64
 	Lines, Parked   []string
 }
-
-// Forget discards everything that the peer has reported.
-func (r *Claims) Forget() { *r = Claims{} }
-
-// HoldsNothing reports whether the peer neither holds a class nor may still be releasing one.
-func (r *Claims) HoldsNothing() bool { return r.Holds == model.HoldNone && !r.MayHold }
 
 func (p *Report) AbsentOf(g int, group *model.Group) (words []string) {
 	for r, word := range group.Resources {

@@ -2,6 +2,14 @@
 //
 // Dead means only that no heartbeat arrives. Such a node may still run groups until Peer.RunsNothing is true; package
 // failover leads from the one to the other.
+//
+// Other packages read the fields, and change them only through the methods in transitions.go and claims.go. These
+// invariants hold:
+//
+//   - A peer that this node has declared dead has StatusDead, and only an accepted status ends that.
+//   - The sequence numbers, the deadtime and the Report of a peer belong to its current incarnation. Otherwise the
+//     messages of a new one would be dropped as old.
+//   - A fence counts only for the incarnation that it hit, and only until the peer returns or is declared dead again.
 package roster
 
 import (
@@ -11,6 +19,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
+	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
@@ -44,6 +54,8 @@ type Deps struct {
 	Log         *eventlog.Log
 	Life        *lifecycle.State
 	Endpoint    *transport.Endpoint
+	LinkHealth  *linkhealth.Tracker
+	Fencing     fencing.Outlet
 	Generations map[string]uint64 // An earlier incarnation has stored these.
 }
 
@@ -54,7 +66,7 @@ func New(d Deps) *Roster {
 	for i, name := range cfg.Nodes {
 		p := &Peer{Name: name, Index: i, Peer: d.Endpoint.NewPeer(name, d.Generations[name])}
 		for _, l := range cfg.Links {
-			p.Links = append(p.Links, Link{Name: l})
+			p.Links = append(p.Links, Link{Name: l, Health: d.LinkHealth.Add(name, l)})
 		}
 		r.Nodes = append(r.Nodes, p)
 		r.ByName[name] = p
@@ -64,6 +76,7 @@ func New(d Deps) *Roster {
 			p.SetGeneration(cfg.Generation)
 			p.Prove()
 		} else {
+			p.Fencing.Target = fencing.NewTarget(name, d.Fencing)
 			r.Others = append(r.Others, p)
 		}
 	}
@@ -73,7 +86,7 @@ func New(d Deps) *Roster {
 	for i, g := range cfg.Ping {
 		p := &Peer{Name: g.Name, Index: len(cfg.Nodes) + i, Peer: d.Endpoint.NewPeer(g.Name, 0)}
 		p.Ping, p.Status = true, model.StatusDead
-		p.Links = []Link{{Name: g.Name}}
+		p.Links = []Link{{Name: g.Name, Health: d.LinkHealth.Add(g.Name, g.Name)}}
 		r.Pings = append(r.Pings, p)
 		r.ByName[g.Name] = p
 	}
@@ -200,7 +213,7 @@ func (r *Roster) TooEarly(p *Peer, t string, m *message.Message) bool {
 	case "starting", "shutdone", "ip-request", notify.TypeTold:
 		p.Hold(m)
 	}
-	r.log.Counters["held back: its sender has not answered yet"]++
+	r.log.Count("held back: its sender has not answered yet")
 	return true
 }
 

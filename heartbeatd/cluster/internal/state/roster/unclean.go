@@ -16,6 +16,10 @@ type UncleanRestart struct {
 	Until   time.Time   // The current incarnation must have reported them by this time.
 }
 
+func (u *UncleanRestart) Explained(c model.Class) { u.Classes &^= c }
+func (u *UncleanRestart) StopWaiting()            { u.Until = time.Time{} }
+func (u *UncleanRestart) End()                    { *u = UncleanRestart{} }
+
 // NoteRestart records what the incarnation of p that has just ended may have left running.
 func (p *Peer) NoteRestart(now time.Time) {
 	lost, gen := leftRunningBy(p)

@@ -64,7 +64,7 @@ func (st *State) ReportCopies(status *message.Message) {
 }
 
 func (st *State) ReceiveCopies(p *roster.Peer, status *message.Message) {
-	p.GivesWay = p.Proved() && status.Get(fieldGivesWay) != ""
+	p.AnnouncesReset(p.Proved() && status.Get(fieldGivesWay) != "")
 	if st.Copies != nil && p.Proved() {
 		st.Copies.Receive(st.clock.Now, status.Get(copies.Field))
 	}
@@ -126,14 +126,14 @@ func (st *State) ClaimCopy(m *copies.Mirror) {
 	if answer != m.Answer && answer.Allows() {
 		st.out.MayContinue(p.Index)
 	}
-	m.Answer = answer
+	m.Answered(answer)
 	// The wait begins with the loss of the clients, because DRBD needs seconds to notice its own.
 	outdone := st.Copies.PeerCanServe() && !e.Tracking.PeerLate && !st.clientnet.LostAt(st.clientnet.RecentPing()).IsZero()
 	switch {
 	case !e.Tracking.Yields && !outdone:
-		m.Yielding = time.Time{}
+		m.EndYielding()
 	case m.Yielding.IsZero():
-		m.Yielding = st.clock.Now
+		m.BeginYielding(st.clock.Now)
 	case e.Tracking.Yields && m.EchoOf.Sub(m.Yielding) >= carrier.Settle:
 		st.out.Emergency(arbiter.GivesWay.AboutMirror(p.Name, m.Name))
 	}

@@ -68,7 +68,7 @@ func (vt *Tally) ApplyChange() {
 		vt.stopTimeFrom = vt.clock.Now
 	}
 	vt.witness.Use(next.Witness, next.Poll)
-	vt.cfg.Quorum, vt.cfg.NextQuorum = *next, nil
+	vt.cfg.TakeNextQuorum()
 	vt.log.Infof("the changed no_quorum and witness settings of haext.cf are now in effect: no_quorum %s", next.Policy)
 	vt.out.QuorumTaken()
 	vt.out.SendStatus()

@@ -2,7 +2,6 @@ package votes
 
 import (
 	"slices"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
@@ -86,7 +85,7 @@ func (vt *Tally) overlaps(p *roster.Peer, runs string, seq uint64) bool {
 func (vt *Tally) notifyOutvoted(p *roster.Peer) {
 	vt.log.Rarely("outvoted peer runs groups", "outvoted "+p.Name, model.Crit,
 		"%s has lost the vote but still runs groups, probably after a pause of that machine: %s keeps them, and %[1]s must reset itself", p.Name, vt.cfg.Node)
-	vt.reports.RepeatAt = time.Time{}
+	vt.reports.RepeatSoon()
 	vt.out.SendStatusWith(vt.roster.AnnouncedDeadtime())
 }
 

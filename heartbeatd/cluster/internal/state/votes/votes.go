@@ -116,6 +116,13 @@ type Peer struct {
 	Overlap  overlap
 }
 
+func (v *Peer) Decided(verdict arbiter.FailoverVerdict) { v.Failover = verdict }
+func (v *Peer) ProvedOff(proof arbiter.OffProof)        { v.Off = max(v.Off, proof) }
+func (v *Peer) AwaitQuorum(proof arbiter.OffProof)      { v.Off, v.Failover = proof, arbiter.AwaitQuorum }
+func (v *Peer) Agreed()                                 { v.Joined = true }
+func (v *Peer) StartedAfter(seq uint64)                 { v.Overlap.StartedAfter = seq }
+func (vt *Tally) ExtendStopTime()                       { vt.Resumed = vt.clock.Now }
+
 // mutual reports whether the peer's current incarnation has sent its quorum state and hears this node.
 func (v *Peer) mutual() bool { return v.Known && v.hearsUs }
 

@@ -176,6 +176,6 @@ func (vt *Tally) Ignores(p *roster.Peer, t string) bool {
 	case "status", "query-cstatus", "respond-cstatus", "reqnodes", "repnodes":
 		return false
 	}
-	vt.log.Counters["dropped: its sender does not hear this node"]++
+	vt.log.Count("dropped: its sender does not hear this node")
 	return true
 }
