@@ -7,6 +7,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 )
 
@@ -71,6 +72,8 @@ func checkGroup(n *Node, g int) error {
 	switch {
 	case moving && !inJob:
 		return fmt.Errorf("group %s is %s without a job", key, h.State)
+	case n.groups.Jobs.Pending(g) != (inJob || slices.ContainsFunc(n.groups.Jobs.Queue, func(j *groups.Job) bool { return slices.Contains(j.Groups, g) })):
+		return fmt.Errorf("the count of the jobs of group %s is wrong", key)
 	case n.groups.Here[g].Deferred && h.State == model.GroupRunning:
 		return fmt.Errorf("group %s runs, but its start is deferred", key)
 	}

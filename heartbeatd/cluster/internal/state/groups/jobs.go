@@ -109,7 +109,10 @@ func (j *Job) TakeTurn() {
 }
 
 // Cancel removes all groups from a queued job, which still ends in its turn.
-func (tb *Table) Cancel(j *Job) { j.Groups = nil }
+func (tb *Table) Cancel(j *Job) {
+	tb.Jobs.count(j, -1)
+	j.Groups = nil
+}
 
 // KeepOnlyStops makes all other queued jobs end without running a script.
 func (tb *Table) KeepOnlyStops() {
