@@ -340,12 +340,3 @@ func (st *store) readNew(r *resource, a replica.Disk) {
 		start(b)
 	}()
 }
-
-func zero(b []byte) bool {
-	for _, c := range b {
-		if c != 0 {
-			return false
-		}
-	}
-	return true
-}

@@ -22,6 +22,8 @@
 //   - After Down or GiveUp nothing of that connection comes any more; Up begins
 //     the next one. Packets and Sent carry no trace of earlier ones.
 //
+// The metadata of a disk, and the order of writes that survives a power cut, belong to package internal/metastore.
+//
 // Sectors have 512 bytes, bits stand for 4096 bytes of storage. Sections named
 // in comments are those of the specification drbd-wire unless said otherwise.
 package replica

@@ -37,7 +37,7 @@ func (n *Node) dispatch(p *roster.Peer, m *message.Message) {
 		}
 		n.hearPicture(p, m)
 		_, lists := m.Lookup("hbd_groups")
-		p.ListsGroups(lists)
+		p.NotePlacesGroups(lists)
 		n.choosePolicy()
 		n.policy.Resource(p, m)
 		n.do(Deliver{Msg: m})

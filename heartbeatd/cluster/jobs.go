@@ -88,7 +88,7 @@ func (n *Node) jobDone(ev JobDone) {
 		ev.Failed = nil
 	}
 	for _, g := range j.Groups {
-		n.groups.Here[g].Succeeded(j.Kind)
+		n.groups.Here[g].JobEnded(j.Kind)
 		if j.Kind != model.Adapt {
 			n.services.Completed(g)
 		}

@@ -118,7 +118,7 @@ func (n *Node) endMaintenance() {
 // hearMaintenance takes what p told.
 func (n *Node) hearMaintenance(p *roster.Peer, field string) {
 	was, pic := p.Report.Maintenance, &p.Report
-	p.ReportsMaintenance(field)
+	p.ReceiveMaintenance(field)
 	if pic.Maintenance.Left != was.Left {
 		n.rememberLeft()
 	}
@@ -217,7 +217,7 @@ func (n *Node) rememberLeft() {
 			continue
 		}
 		if p.Report.LeftRunning == nil {
-			p.LeftRunning(n.reports.LeftBy(p))
+			p.NoteLeftRunning(n.reports.LeftBy(p))
 		}
 		l := LeftRunning{Node: p.Name, Resources: p.Report.LeftRunning, Maint: Maintenance(p.Report.Maintenance), Holds: p.Claims.Holds.String()}
 		for i, g := range n.cfg.Groups {
@@ -243,9 +243,9 @@ func (n *Node) recallLeft(list []LeftRunning) {
 		}
 		holds, _ := model.ParseClass(l.Holds)
 		p.RecallUnmanaged(maintenance.Mode(l.Maint), holds, running)
-		p.LeftRunning(l.Resources)
+		p.NoteLeftRunning(l.Resources)
 		if l.Resources == nil {
-			p.LeftRunning(n.reports.LeftBy(p))
+			p.NoteLeftRunning(n.reports.LeftBy(p))
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (n *Node) receiveStatus(p *roster.Peer, m *message.Message) {
 	n.storage.ReceiveCopies(p, m)
 	n.roster.NoteSilence(p)
 	if v, err := strconv.ParseUint(m.Get("dt"), 16, 40); err == nil && v > 0 {
-		p.AnnouncesDeadtime(time.Duration(v) * time.Millisecond)
+		p.NoteDeadtime(time.Duration(v) * time.Millisecond)
 	}
 	if !n.votes.ReceiveStatus(p, m) {
 		return

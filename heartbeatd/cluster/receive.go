@@ -117,7 +117,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		n.roster.LearnUUID(p, m.Bin("srcuuid"))
 	}
 	if _, ok := m.Lookup(model.FieldHeartbeatd); ok {
-		p.RunsHeartbeatd()
+		p.NoteHeartbeatd()
 	}
 	n.transport.Challenge(n.clock.Now, &p.Peer)
 	n.linkHealth.Packet(p.Name, linkName, linkhealth.Packet{Generation: p.Generation(), Seq: seq, Heartbeat: t == "status", AfterPause: n.clock.Now.Before(p.GraceUntil)})

@@ -97,7 +97,7 @@ func (n *Node) wire(cfg *Config) {
 		ClientNet: n.clientnet, Reports: n.reports, Votes: n.votes, Storage: n.storage, Witness: n.witness, Policy: n.policy, Out: outlet{n}})
 	n.gate = gate.New(gate.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups, Reports: n.reports,
 		Votes: n.votes, Storage: n.storage, Failover: n.failover, Holdings: n.holdings, Policy: n.policy})
-	n.fitness = fitness.New(fitness.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
+	n.fitness = fitness.New(fitness.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Roster: n.roster, Groups: n.groups,
 		Reports: n.reports, Storage: n.storage, Carriers: n.carriers, Files: n.files, Services: n.services, Out: outlet{n}})
 	n.recovery = recovery.New(recovery.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
 		ClientNet: n.clientnet, Storage: n.storage, SelfStop: n.selfstop, Gate: n.gate, Fitness: n.fitness, Carriers: n.carriers,

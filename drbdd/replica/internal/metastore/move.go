@@ -117,7 +117,7 @@ func (m *move) announce() {
 	m.writeSuper((s.super.Flags | m.primary).Unreliable())
 }
 
-// complete keeps PRIMARY_IND if it was written, because only a superJob may remove it.
+// complete keeps PRIMARY_IND if it was written, because a bit may have been set behind the pass over the bitmap.
 func (m *move) complete() {
 	m.store.place.incomplete = false
 	m.writeSuper(m.store.super.Flags | m.primary)

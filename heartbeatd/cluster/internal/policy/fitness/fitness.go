@@ -14,7 +14,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
-	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
@@ -31,7 +30,6 @@ type Judge struct {
 	cfg      *settings.Config
 	clock    *model.Clock
 	log      *eventlog.Log
-	life     *lifecycle.State
 	roster   *roster.Roster
 	groups   *groups.Table
 	reports  *reports.Exchange
@@ -46,7 +44,6 @@ type Deps struct {
 	Conf     *settings.Config
 	Clock    *model.Clock
 	Log      *eventlog.Log
-	Life     *lifecycle.State
 	Roster   *roster.Roster
 	Groups   *groups.Table
 	Reports  *reports.Exchange
@@ -59,7 +56,7 @@ type Deps struct {
 
 // New returns the initial state.
 func New(d Deps) *Judge {
-	return &Judge{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, reports: d.Reports,
+	return &Judge{cfg: d.Conf, clock: d.Clock, log: d.Log, roster: d.Roster, groups: d.Groups, reports: d.Reports,
 		storage: d.Storage, carriers: d.Carriers, files: d.Files, services: d.Services, out: d.Out}
 }
 

@@ -74,7 +74,7 @@ func (k *Policy) FencedBy(from *roster.Peer, m *message.Message) {
 		}
 		return
 	}
-	p.Claims.FencedByOther(k.clock.Now)
+	p.Claims.NoteFencedByOther(k.clock.Now)
 }
 
 // noteOwner notes that p has group i.

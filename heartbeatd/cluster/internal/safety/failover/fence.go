@@ -87,7 +87,7 @@ func (f *Controller) fenced(p *roster.Peer, generation uint64) {
 		return
 	}
 	again := p.FencedHere() && p.RunsNothing()
-	p.Fenced(f.clock.Now)
+	p.NoteFenced(f.clock.Now)
 	for _, m := range f.storage.Tracked() {
 		m.Fenced(f.clock.Now)
 	}

@@ -54,7 +54,7 @@ func (f *Controller) AddFields(m *message.Message) {
 // ReceiveStatus reads fieldFencing from the newest status of p.
 func (f *Controller) ReceiveStatus(p *roster.Peer, m *message.Message) {
 	if p.Proved() {
-		p.ReportsFencing(strings.Fields(m.Get(fieldFencing)))
+		p.NoteFenceTargets(strings.Fields(m.Get(fieldFencing)))
 		f.receiveRace(p, m)
 	}
 }

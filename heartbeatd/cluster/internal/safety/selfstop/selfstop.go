@@ -155,7 +155,7 @@ func (sg *Guard) reset(reason string) {
 func (sg *Guard) GiveWay(reason string) {
 	sg.gaveWayAt = sg.clock.Now
 	if !sg.roster.Self.GivesWay {
-		sg.roster.Self.AnnouncesReset(true)
+		sg.roster.Self.NoteGivesWay(true)
 		deadtime := sg.roster.OwnDeadtime()
 		if sg.cfg.Fencing { // The peer can begin to fence as soon as a heartbeat is missing.
 			deadtime = min(deadtime, 2*sg.cfg.Keepalive)
@@ -167,7 +167,7 @@ func (sg *Guard) GiveWay(reason string) {
 
 // ExpireGiveWay ends the announcement of a reset that has not happened.
 func (sg *Guard) ExpireGiveWay() {
-	sg.roster.Self.AnnouncesReset(sg.roster.Recent(sg.gaveWayAt)) // With HA_EMERGENCY=log the node runs on.
+	sg.roster.Self.NoteGivesWay(sg.roster.Recent(sg.gaveWayAt)) // With HA_EMERGENCY=log the node runs on.
 }
 
 // StaysLost reports whether this node must not confirm the heartbeats of p, because one of them may have to reset itself.

@@ -39,14 +39,14 @@ func (tb *Table) Begin(j *Job) {
 	}
 }
 
-// End removes a job whose scripts have ended. Succeeded and Failed then give its groups their states.
+// End removes a job whose scripts have ended. JobEnded and Failed then give its groups their states.
 func (tb *Table) End(j *Job, exit int) {
 	tb.Jobs.End(j)
 	tb.Jobs.Exit = exit
 }
 
-// Succeeded ends a start, a stop or an edit of a group.
-func (g *Group) Succeeded(kind model.JobKind) {
+// JobEnded gives a group the state that a successful start, stop or edit leaves.
+func (g *Group) JobEnded(kind model.JobKind) {
 	g.set(model.GroupRunning, "")
 	if kind == model.Release {
 		g.State = model.GroupStopped
@@ -54,8 +54,8 @@ func (g *Group) Succeeded(kind model.JobKind) {
 	g.Interrupted = g.Interrupted && kind == model.Adapt
 }
 
-// Failed corrects Succeeded, and reports whether this is a failed start that counts against this node. A promotion that a
-// halt has cancelled does not. After a failed edit, what ran before goes on.
+// Failed follows JobEnded for a group whose script has failed. It reports whether this is a failed start that counts
+// against this node; a promotion that a halt has cancelled does not. After a failed edit, what ran before goes on.
 func (tb *Table) Failed(g int, kind model.JobKind, reason string) (counts bool) {
 	h := &tb.Here[g]
 	h.Failed = Failure{At: tb.clock.Now, Reason: reason}

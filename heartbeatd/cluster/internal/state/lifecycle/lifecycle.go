@@ -1,10 +1,10 @@
 // Package lifecycle says whether this node has joined the cluster, is in maintenance mode, or is ending. Other packages
 // read the fields of State, and change them only through its methods.
 //
-//	         BeginStop, BeginHalt            Linger              Exit
-//	Running ----------------------> Releasing ------> Lingering ------> Exiting
+//	         BeginStop, BeginHalt            Linger
+//	Running ----------------------> Releasing ------> Lingering
 //
-// A reload, a halt and a withdrawn machine exit from an earlier phase. These invariants hold:
+// A graceful stop calls Exit in Lingering. A restart in place and a withdrawn machine do so earlier. These invariants hold:
 //
 //   - Joined, Exiting, Withdrawn and Phase never go back. Only a new incarnation starts again.
 //   - Reloading is set only in Running, so a node that has begun to stop never restarts with its groups.

@@ -48,15 +48,15 @@ func (r *Claims) ReturnedWithClasses() {
 func (r *Claims) ReturnedWithGroups() {
 	r.Known, r.Stable, r.Groups.FencedAt = false, false, time.Time{}
 }
-func (r *Claims) RestartedWithClasses()       { *r = Claims{MayHold: !r.HoldsNothing()} }
-func (r *Claims) RestartedWithGroups()        { *r = Claims{Groups: GroupClaims{Held: r.Groups.Held}} }
-func (r *Claims) PolicyChanged()              { *r = Claims{MayHold: true} }
-func (r *Claims) ClassesTakenOver()           { *r = Claims{Stable: true} }
-func (r *Claims) ReleasedAllClasses()         { *r = Claims{Known: true, Stable: true} }
-func (r *Claims) ReleasedAllGroups()          { *r = Claims{Known: true} }
-func (r *Claims) Released(c model.Class)      { r.Holds &^= c }
-func (r *Claims) Acquired(c model.Class)      { r.Holds, r.MayHold, r.EverHeld = r.Holds|c, true, true }
-func (r *Claims) FencedByOther(now time.Time) { r.Groups.FencedAt = now }
+func (r *Claims) RestartedWithClasses()           { *r = Claims{MayHold: !r.HoldsNothing()} }
+func (r *Claims) RestartedWithGroups()            { *r = Claims{Groups: GroupClaims{Held: r.Groups.Held}} }
+func (r *Claims) PolicyChanged()                  { *r = Claims{MayHold: true} }
+func (r *Claims) ClassesTakenOver()               { *r = Claims{Stable: true} }
+func (r *Claims) ReleasedAllClasses()             { *r = Claims{Known: true, Stable: true} }
+func (r *Claims) ReleasedAllGroups()              { *r = Claims{Known: true} }
+func (r *Claims) Released(c model.Class)          { r.Holds &^= c }
+func (r *Claims) Acquired(c model.Class)          { r.Holds, r.MayHold, r.EverHeld = r.Holds|c, true, true }
+func (r *Claims) NoteFencedByOther(now time.Time) { r.Groups.FencedAt = now }
 
 // StillHolds is for a Heartbeat 3.0.6 peer that has not noticed a partition, and so does not report again.
 func (r *Claims) StillHolds(c model.Class) {

@@ -3,12 +3,12 @@
 // Dead means only that no heartbeat arrives. Such a node may still run groups until Peer.RunsNothing is true; package
 // failover leads from the one to the other.
 //
-// Other packages read the fields, and change them only through the methods in transitions.go and claims.go. These
-// invariants hold:
+// Other packages read the fields, and change them only through methods, most of which are in transitions.go and
+// claims.go. Package member has the life cycle of a peer. These invariants hold:
 //
 //   - A peer that this node has declared dead has StatusDead, and only an accepted status ends that.
-//   - The sequence numbers, the deadtime and the Report of a peer belong to its current incarnation. Otherwise the
-//     messages of a new one would be dropped as old.
+//   - The sequence numbers of a peer belong to its current incarnation. Otherwise the messages of a new one would be
+//     dropped as old. Its deadtime and its Report come from the last incarnation that was heard.
 //   - A fence counts only for the incarnation that it hit, and only until the peer returns or is declared dead again.
 package roster
 

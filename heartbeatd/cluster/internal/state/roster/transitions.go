@@ -61,15 +61,15 @@ func (r *Roster) DiscountMaintenance() {
 }
 
 func (p *Peer) RecallDead(state member.State) { p.BeforeReload = state }
-func (p *Peer) RunsHeartbeatd()               { p.Heartbeatd = true }
+func (p *Peer) NoteHeartbeatd()               { p.Heartbeatd = true }
 func (p *Peer) PacketArrived(now time.Time)   { p.HeardAt = now }
 func (p *Peer) StatusArrived(seq uint64)      { p.FormerSeq, p.StatusSeq = p.StatusSeq, seq }
 func (p *Peer) SkipReportsBefore(seq uint64)  { p.ReportSeq = max(p.ReportSeq, seq) }
-func (p *Peer) AnnouncesReset(does bool)      { p.GivesWay = does }
+func (p *Peer) NoteGivesWay(does bool)        { p.GivesWay = does }
 func (p *Peer) ClaimRepeated(now time.Time)   { p.NextClaimAt = now.Add(time.Second) }
 
-// AnnouncesDeadtime bounds the value, so that one packet cannot disable failure detection for good.
-func (p *Peer) AnnouncesDeadtime(d time.Duration) { p.Deadtime = min(d, time.Hour) }
+// NoteDeadtime bounds the value, so that one packet cannot disable failure detection for good.
+func (p *Peer) NoteDeadtime(d time.Duration) { p.Deadtime = min(d, time.Hour) }
 
 // AcceptStatus takes a status as a sign of life. It reports whether the incarnation that was declared dead is alive,
 // which means that there was a partition (heartbeat-wire 14).
@@ -134,12 +134,14 @@ func (p *Peer) MissedIncarnation(gen uint64) {
 	p.DeclaredGen, p.FormerSeq, p.StatusSeq, p.ReportSeq, p.Report.Seq = gen, 0, 0, 0, 0
 }
 
-func (p *Peer) Fenced(now time.Time)          { p.Fencing.FencedGen, p.Fencing.FencedAt = p.Generation(), now }
-func (p *Peer) ForgetFence()                  { p.Fencing.FencedAt = time.Time{} }
-func (p *Peer) DeclareOff()                   { p.Fencing.DeclaredOff = true }
-func (p *Peer) ReportsFencing(nodes []string) { p.Fencing.Targets = nodes }
+func (p *Peer) NoteFenced(now time.Time) {
+	p.Fencing.FencedGen, p.Fencing.FencedAt = p.Generation(), now
+}
+func (p *Peer) ForgetFence()                    { p.Fencing.FencedAt = time.Time{} }
+func (p *Peer) DeclareOff()                     { p.Fencing.DeclaredOff = true }
+func (p *Peer) NoteFenceTargets(nodes []string) { p.Fencing.Targets = nodes }
 
-// HeardAfterFence records the first status since Fenced.
+// HeardAfterFence records the first status since NoteFenced.
 func (p *Peer) HeardAfterFence(now time.Time) {
 	if !p.Fencing.HeardAt.After(p.Fencing.FencedAt) {
 		p.Fencing.HeardAt = now
@@ -165,11 +167,11 @@ func (p *Peer) ExpectReport(due time.Time) {
 	}
 }
 
-func (p *Peer) ReportArrived(r Report)         { p.Report = r }
-func (p *Peer) ListsGroups(does bool)          { p.Report.PlacesGroups = does }
-func (p *Peer) LeftRunning(resources []string) { p.Report.LeftRunning = resources }
-func (p *Peer) OverrideMaintenance()           { p.Report.Maintenance = maintenance.Mode{} }
-func (p *Peer) ReportsMaintenance(field string) {
+func (p *Peer) ReportArrived(r Report)             { p.Report = r }
+func (p *Peer) NotePlacesGroups(does bool)         { p.Report.PlacesGroups = does }
+func (p *Peer) NoteLeftRunning(resources []string) { p.Report.LeftRunning = resources }
+func (p *Peer) OverrideMaintenance()               { p.Report.Maintenance = maintenance.Mode{} }
+func (p *Peer) ReceiveMaintenance(field string) {
 	p.Report.Maintenance, p.KnowsMaintenance = maintenance.Decode(field), field != ""
 }
 

@@ -64,7 +64,7 @@ func (st *State) ReportCopies(status *message.Message) {
 }
 
 func (st *State) ReceiveCopies(p *roster.Peer, status *message.Message) {
-	p.AnnouncesReset(p.Proved() && status.Get(fieldGivesWay) != "")
+	p.NoteGivesWay(p.Proved() && status.Get(fieldGivesWay) != "")
 	if st.Copies != nil && p.Proved() {
 		st.Copies.Receive(st.clock.Now, status.Get(copies.Field))
 	}
