@@ -17,6 +17,7 @@
 # Test for longer, or measure (root)
 #   make availability     the outage of each fault [SETUP=F,W FAULT=cords,disk- STATE=sample LABS=4]
 #   make campaign         random administration and faults [SCHEDULES=50 SEED=1]
+#   make figures          measure published figures again, and rewrite the pages: ONLY=^outage/fw/
 #   make docs             rewrite the generated parts of the manual
 #   make recipes          the pages of docs/how-to, each on fresh machines [ONLY=postgresql]
 #   make hosts            the release, Enterprise Linux, ufw and arm64 [ONLY=Release]
@@ -64,7 +65,7 @@ LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 TESTS = $(filter-out |,$(subst ',,$(GATE) $(PREPARE) $(LONG))) gate test-system skips test check compile test-packages test-daemons \
 	sim sim-hashes sim-fresh fuzz soak soak-drbd soak-databases e2e pair bench-scrub kernel-subset interop-kernel availability \
 	docs hosts next soak-cluster bench-rivals bench-drill overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
-.PHONY: all help build install install-heartbeatd install-drbdd packages release clean stores test-status bench bench-drbd bench-kernel $(TESTS)
+.PHONY: figures all help build install install-heartbeatd install-drbdd packages release clean stores test-status bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
 $(TESTS): export HA_EMERGENCY = log
@@ -301,6 +302,9 @@ soak-cluster:
 docs:
 	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./heartbeatd/internal/status/problem ./heartbeatd/internal/status/overview ./heartbeatd/internal/admin/verbs
 	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./tests/docs
+
+figures:
+	@tests/figures.sh '$(value ONLY)'
 
 # playground: the machines of the recipes, for a person. WITH names more packages, and MIRROR the releases that apt can reach.
 MINUTES = 60

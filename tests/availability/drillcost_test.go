@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/tests/internal/figures"
 	"example.org/classicha.git/tests/internal/machines"
 )
 
@@ -22,6 +23,7 @@ func TestDrillCost(t *testing.T) {
 	c.boot(t, machines.BuildPackages(t, ""), machines.SiteOptions{DiskSize: 768 << 20})
 	defer c.Report("drill-cost")
 	runs, standby := number(t, option("RUNS")), c.peer(c.stack.awaitReady(c.cluster))
+	var shares []float64
 	for range runs {
 		c.run(standby.Name(), "hb_drill --standby --quick") // No automatic drill is due after it.
 		before := c.rate()
@@ -30,7 +32,9 @@ func TestDrillCost(t *testing.T) {
 		c.run(standby.Name(), "touch /run/enough; timeout 100 sh -c 'while systemctl -q is-active drills; do sleep 0.2; done'; ! systemctl is-failed drills")
 		after := c.rate()
 		fmt.Printf("pgbench keeps %.2f: %.0f TPS before, %.0f during and %.0f after the drills\n", 2*during/(before+after), before, during, after)
+		shares = append(shares, 2*during/(before+after))
 	}
+	figures.Record(shares, "drill", "pgbench")
 	for run := range runs {
 		c.measureEvent(activePower, float64(run)/float64(runs))
 		c.measureEvent(drillPower, float64(run)/float64(runs))

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/tests/internal/figures"
 	"example.org/classicha.git/tests/internal/machines"
 )
 
@@ -52,6 +53,10 @@ func TestAvailability(t *testing.T) {
 	for _, r := range results {
 		if verdict, passed := r.verdict(); !passed {
 			t.Errorf("%v in %s: %s", r.cell, r.setup, verdict)
+		} else if r.resumed {
+			figures.RecordTimes([]time.Duration{r.outage}, "outage", string(r.setup), r.String())
+		} else {
+			figures.RecordDown("outage", string(r.setup), r.String())
 		}
 	}
 }

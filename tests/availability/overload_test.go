@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/internal/figures"
 	"example.org/classicha.git/tests/internal/machines"
 )
 
@@ -124,6 +125,7 @@ func (c *cluster) printIdleCost() {
 	for i, m := range c.Nodes() {
 		h, d := percent(used(m, "heartbeat")-heartbeatd[i]), percent(used(m, "drbdd")-drbdd[i])
 		fmt.Printf("idle cost of the %s node: %.2f%% of a core (heartbeatd %.2f%%, drbdd %.2f%%)\n", roleOf(m, c.owners()[0]), h+d, h, d)
+		figures.Record([]float64{h + d}, "idle", fmt.Sprint(roleOf(m, c.owners()[0])))
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/internal/figures"
 	"example.org/classicha.git/tests/internal/machines"
 )
 
@@ -69,7 +70,7 @@ type contest struct {
 	stack   stack
 	cpu     *sync.Mutex
 	results map[string][]time.Duration
-	refused map[string][]int // These are the failed new connections in each switchover.
+	refused map[string][]float64 // These are the failed new connections in each switchover.
 }
 
 // TestRivals measures the outage of the same events with heartbeatd, Pacemaker and Patroni. It fails only if a stack
@@ -84,7 +85,7 @@ func TestRivals(t *testing.T) {
 	var labs errgroup.Group
 	labs.SetLimit(number(t, cmp.Or(option("PARALLEL"), "3")))
 	for _, s := range stacks() {
-		c := &contest{stack: s, cpu: cpu, results: map[string][]time.Duration{}, refused: map[string][]int{}}
+		c := &contest{stack: s, cpu: cpu, results: map[string][]time.Duration{}, refused: map[string][]float64{}}
 		contests = append(contests, c)
 		labs.Go(func() error { t.Run(s.name, func(t *testing.T) { c.compete(t, debs) }); return nil })
 	}
@@ -97,9 +98,19 @@ func TestRivals(t *testing.T) {
 			if counts := c.refused[row]; counts != nil {
 				fmt.Print("; failed connections: ", counts)
 			}
+			c.publish(row)
 		}
 		fmt.Println(" |")
 	}
+}
+
+func (c *contest) publish(row string) {
+	if times := c.results[row]; losesBMC(row) && slices.Contains(times, cordsLimit) {
+		figures.RecordDown("rivals", row, c.stack.name)
+	} else {
+		figures.RecordTimes(times, "rivals", row, c.stack.name)
+	}
+	figures.Record(c.refused[row], "rivals", "failed logins in "+row, c.stack.name)
 }
 
 func summary(row string, sorted []time.Duration) string {
@@ -290,7 +301,7 @@ func (c *contest) countRefusals(event string) (stop func()) {
 	}()
 	return func() {
 		cancel()
-		c.refused[event] = append(c.refused[event], <-result)
+		c.refused[event] = append(c.refused[event], float64(<-result))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/internal/figures"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -46,6 +47,7 @@ func (p *plan) manyGroups() error {
 				}
 				all = append(all, d)
 			}
+			figures.RecordTimes(all, "groups", kind, h.name())
 			tab.row(h.name()+", "+kind, spread(all, func(d time.Duration) time.Duration { return d }))
 		}
 	}

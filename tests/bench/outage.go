@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/internal/figures"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -37,6 +38,8 @@ func (p *plan) outage() error {
 		tab := newTable("", "cut to answer", "detection", "over dead time", "take-over", "announced, over dead time")
 		for _, prog := range p.programs {
 			r := results[prog.name()]
+			figures.RecordTimes(values(r, func(c cutResult) time.Duration { return c.takeover }), "vip", t.dead.String(), "failover", prog.name())
+			figures.RecordTimes(values(r, func(c cutResult) time.Duration { return c.total }), "vip", t.dead.String(), "outage", prog.name())
 			dead := prog.deadAfter(t)
 			tab.row(prog.name(),
 				spread(r, func(c cutResult) time.Duration { return c.total }),

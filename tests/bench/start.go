@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/internal/figures"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -29,6 +30,7 @@ func (p *plan) start() error {
 	same := func(d time.Duration) time.Duration { return d }
 	tab := newTable("", "start to answer")
 	for _, prog := range p.programs {
+		figures.RecordTimes(results[prog.name()], "start", prog.name())
 		tab.row(prog.name(), spread(results[prog.name()], same))
 	}
 	tab.print()

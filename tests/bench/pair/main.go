@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/internal/figures"
 )
 
 var (
@@ -88,5 +89,6 @@ func (t *table) print(title string) {
 	for _, row := range t.rows {
 		d := t.times[row]
 		fmt.Printf("  %-62s %7d %7d %7d\n", row, d[0].Milliseconds(), t.median(row).Milliseconds(), d[len(d)-1].Milliseconds())
+		figures.RecordTimes(d, "pair", strings.Split(title, ", from")[0], row)
 	}
 }

@@ -202,6 +202,7 @@ func (g *guests) measure() {
 			}
 		}
 		fmt.Printf("\nGuests, %s: ratios to the kernel's DRBD in %d rounds\n%s", s.title, g.rounds, details(rows))
+		publish("guests", rows)
 	}
 }
 

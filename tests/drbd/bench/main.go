@@ -85,6 +85,7 @@ func runStages(p *plan) error {
 			return fmt.Errorf("%s: %w", st.title, err)
 		}
 		fmt.Printf("\n%s\n%s", st.title, details(rows))
+		publish("mirror", rows)
 		all = append(all, rows...)
 	}
 	fmt.Printf("\nMedians of the ratios to the yardstick, round by round\n%s", summary(all))

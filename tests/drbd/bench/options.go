@@ -52,6 +52,7 @@ var namedSubjects = map[string]subject{
 	"B":            {protocol: "B"},
 	"C":            {protocol: "C"},
 	"C-file":       {protocol: "C", file: "/run/system/r0.img"},
+	"C-tls":        {protocol: "C", net: encrypted},
 	"C-no-flushes": {protocol: "C", disk: "disk-flushes no;"},
 }
 

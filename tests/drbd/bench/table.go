@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"example.org/classicha.git/tests/internal/figures"
 )
 
 // details has a line for each job and subject. Two figures in a cell are those of the Primary and the Secondary.
@@ -36,6 +38,25 @@ func details(rows []row) *table {
 			cpu, flushes, resident, strings.Join(notes, ", "))
 	}
 	return t
+}
+
+// publish offers all figures of the rows to the manual, as PREFIX/JOB/SUBJECT and names below that.
+func publish(prefix string, rows []row) {
+	for _, r := range rows {
+		record := func(figure func(sample) float64, name ...string) {
+			figures.Record(r.column(figure), append([]string{prefix, r.job.name, r.subject}, name...)...)
+		}
+		record(sample.ratio)
+		record(func(s sample) float64 { return s.value }, "value")
+		record(func(s sample) float64 { return s.yardstick }, "yardstick")
+		record(func(s sample) float64 { return s.used.cpu.Seconds() * 1e6 / s.ops }, "cpu")
+		for i, n := range r.samples[0].notes {
+			record(func(s sample) float64 { return s.notes[i].value }, n.name)
+		}
+		if i := slices.IndexFunc(rows, func(o row) bool { return o.job.name == r.job.name && o.subject == "C" }); i >= 0 {
+			record(func(s sample) float64 { return s.ratio() / median(rows[i].column(sample.ratio)) }, "share of C")
+		}
+	}
 }
 
 // summary has a line for each job, and a column for each subject except the raw disk.

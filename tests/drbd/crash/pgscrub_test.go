@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/internal/figures"
 	"example.org/classicha.git/tests/internal/pgsnap"
 )
 
@@ -76,6 +77,7 @@ func wholeChunks(blocks []int64) []int64 {
 // compareRates changes the order in each round, so that a trend favours neither side.
 func compareRates(t *testing.T, n *rig.Node, sh pgsnap.Shell, rounds int) {
 	var with, without int
+	var shares []float64
 	for round := range rounds {
 		rates := map[bool]int{}
 		for _, scrubs := range []bool{round%2 == 0, round%2 != 0} {
@@ -90,6 +92,8 @@ func compareRates(t *testing.T, n *rig.Node, sh pgsnap.Shell, rounds int) {
 		}
 		t.Logf("round %d: %d tps with a scrub, %d tps without", round+1, rates[true], rates[false])
 		with, without = with+rates[true], without+rates[false]
+		shares = append(shares, float64(rates[true])/float64(rates[false]))
 	}
+	figures.Record(shares, "scrub", "pgbench")
 	t.Logf("mean: %d tps with a scrub, %d tps without, ratio %.2f", with/rounds, without/rounds, float64(with)/float64(without))
 }
