@@ -3,6 +3,7 @@
 #   make install          install both [DESTDIR= PREFIX=/usr SYSCONFDIR=/etc]; also install-heartbeatd, install-drbdd
 #   make packages         a .deb and an .rpm of each, in bin/packages [PACKAGES=DIR VERSION= FORMATS=deb]
 #   make release          signed packages, archives and repositories, in bin/release: KEY= URL= MAINTAINER= [RELEASE=DIR]
+#   make site             the manual as static pages with a search, in bin/site [SITE=DIR]
 # Try (root)
 #   make demo             a two-node cluster on this machine: power cut, failover, failback
 #   make demo-drbd        a mirror: initial sync, switchover, killed daemon, power cut
@@ -65,7 +66,7 @@ LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 TESTS = $(filter-out |,$(subst ',,$(GATE) $(PREPARE) $(LONG))) gate test-system skips test check compile test-packages test-daemons \
 	sim sim-hashes sim-fresh fuzz soak soak-drbd soak-databases e2e pair bench-scrub kernel-subset interop-kernel availability \
 	docs hosts next soak-cluster bench-rivals bench-drill overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
-.PHONY: figures all help build install install-heartbeatd install-drbdd packages release clean stores test-status bench bench-drbd bench-kernel $(TESTS)
+.PHONY: site figures all help build install install-heartbeatd install-drbdd packages release clean stores test-status bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
 $(TESTS): export HA_EMERGENCY = log
@@ -135,6 +136,10 @@ packages: build
 RELEASE = bin/release
 release:
 	@etc/packaging/release.sh '$(VERSION)' '$(RELEASE)'
+
+SITE = bin/site
+site:
+	@etc/packaging/site.sh '$(SITE)'
 
 clean:
 	rm -rf bin
@@ -223,10 +228,10 @@ unit-tools: stores
 lab-sample:
 	$(SYSTEM) $(call named,TestWitness TestPowerCut TestKillPrimary TestFailback) -p 1 ./tests/e2e ./tests/drbd/crash ./tests/interop
 
-# browser: the status page in Chromium. HB_LOGS=DIR saves screenshots.
+# browser: the status page and the site in Chromium. HB_LOGS=DIR saves screenshots.
 browser:
-	@tests/tools.sh chromium=chromium
-	HA_TEST_BROWSER=1 $(GOTEST) ./heartbeatd/internal/status/overview/page
+	@tests/tools.sh chromium=chromium python3-sphinx=sphinx-build $(foreach p,python3-myst-parser:myst_parser python3-sphinx-rtd-theme:sphinx_rtd_theme,$(subst :,=/usr/lib/python3/dist-packages/,$p))
+	HA_TEST_BROWSER=1 $(GOTEST) -p 1 ./heartbeatd/internal/status/overview/page ./tests/site
 
 # guides: the commands of the manual, and the Debian packages.
 guides: stores

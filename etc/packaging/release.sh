@@ -17,7 +17,7 @@ fail() {
 case $URL in *[[:space:]]*) false ;; http://?* | https://?* | file:///?*) ;; *) false ;; esac ||
 	fail "URL must be the address at which you will publish the directory, beginning with https://"
 case $MAINTAINER in ?*' <'?*@?*'>') ;; *) fail 'MAINTAINER must be the contact of the packages, as in MAINTAINER="NAME <ADDRESS>"' ;; esac
-for tool in git=git gpg=gnupg rpmsign=rpm apt-ftparchive=apt-utils createrepo_c=createrepo-c; do
+for tool in git=git gpg=gnupg rpmsign=rpm apt-ftparchive=apt-utils createrepo_c=createrepo-c sphinx-build=python3-sphinx; do
 	command -v "${tool%=*}" >/dev/null || fail "${tool%=*} is missing; on Debian, install the package ${tool#*=}"
 done
 [ ! -e "$out" ] || fail "$out exists; remove it, or name another directory with RELEASE"
@@ -43,6 +43,7 @@ tree=$work/tree
 mkdir -p "$tree/apt/pool" "$tree/rpm" "$tree/archives"
 git -c advice.detachedHead=false clone --quiet --no-tags . "$work/src"
 
+make -s -C "$work/src" site SITE="$tree/manual" >/dev/null
 for arch in $ARCHES; do
 	GOARCH=$arch make -s -C "$work/src" packages VERSION="$version" PACKAGES="$tree/rpm" >/dev/null
 	name=classicha-$version-linux-$arch

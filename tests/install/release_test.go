@@ -31,7 +31,7 @@ func TestHostsRelease(t *testing.T) {
 		renewed=$(date +%s); gpg -q --batch --quick-set-expire "$(gpg --with-colons -K | awk -F: '$1 == "fpr" { print $10 }')" 1y
 		git clone -q . "$dir/src"; cd "$dir"
 		make -s -C src release RELEASE="$dir/first"; (umask 077; TZ=Asia/Tokyo make -s -C src release RELEASE="$dir/served")
-		diff -r first served
+		diff -r first served; grep -q "Split brain" served/manual/docs/recovery/runbook.html
 		cd served; gpg --verify SHA256SUMS.asc; sha256sum -c SHA256SUMS
 		test "$(gpg --status-fd 1 --verify SHA256SUMS.asc | awk '$2 == "VALIDSIG" { print $5 }')" -ge "$renewed"
 		tar -xzf archives/*-arm64.tar.gz -C ..; qemu-aarch64 ../classicha-*-arm64/heartbeatd --version

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/status/overview/samples"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 	"example.org/classicha.git/heartbeatd/metrics"
+	"example.org/classicha.git/internal/testkit/browser"
 )
 
 // layoutFaults lists the labels of the drawing that overlap or are cut off, and a page that scrolls sideways.
@@ -26,7 +27,7 @@ const layoutFaults = `{
 }`
 
 func TestInChromium(t *testing.T) {
-	b := openBrowser(t)
+	b := browser.Start(t)
 	var view atomic.Pointer[cluster.View] // The server fails while this is nil.
 	var frozen atomic.Bool                // The server works, but its page is an hour old.
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -50,31 +51,31 @@ func TestInChromium(t *testing.T) {
 
 	for name, sample := range samples.All {
 		view.Store(new(sample()))
-		b.open(server.URL + "/" + name)
+		b.Open(server.URL + "/" + name)
 		for _, width := range []int{390, 1200} {
-			b.resize(width)
-			if faults := b.eval(layoutFaults); faults != "" {
+			b.Resize(width, 400)
+			if faults := b.Eval(layoutFaults); faults != "" {
 				t.Errorf("%s at %d px: %v", name, width, faults)
 			}
-			b.screenshot(fmt.Sprint(name, "-", width))
+			b.Screenshot(fmt.Sprint(name, "-", width))
 		}
 	}
 
 	// The page follows the cluster, and names stay text.
 	view.Store(new(samples.Renamed(samples.Resync(), "serv-a", "<i>a</i>", "postgresql", "</title><i>", "r0", `\"><i>`)))
-	b.await(`document.querySelector("svg").textContent.includes("<i>a</i>") && document.querySelector("progress").value == 62.5 &&
+	b.Await(`document.querySelector("svg").textContent.includes("<i>a</i>") && document.querySelector("progress").value == 62.5 &&
 		document.title.includes("</title><i>") && !document.querySelector("i")`)
 
 	const stale = `(document.body.innerText.includes("This status is stale") && document.title.startsWith("STALE"))`
-	b.await("!" + stale)
+	b.Await("!" + stale)
 	view.Store(nil)
-	b.eval(`{ const now = Date.now; Date.now = () => now() + 60000 }`) // This also shows that the browser's clock may be wrong.
-	b.await(stale)
-	b.screenshot("stale")
+	b.Eval(`{ const now = Date.now; Date.now = () => now() + 60000 }`) // This also shows that the browser's clock may be wrong.
+	b.Await(stale)
+	b.Screenshot("stale")
 	view.Store(new(samples.Healthy()))
-	b.await(`document.title.startsWith("OK") && document.getElementById("problems").hidden`)
+	b.Await(`document.title.startsWith("OK") && document.getElementById("problems").hidden`)
 	frozen.Store(true)
-	b.await(stale)
+	b.Await(stale)
 }
 
 func TestPageHasNoOutputOfAProgram(t *testing.T) {

@@ -1,4 +1,5 @@
-package page
+// Package browser drives a headless Chromium for tests.
+package browser
 
 import (
 	"bufio"
@@ -12,13 +13,16 @@ import (
 	"example.org/classicha.git/internal/testkit"
 )
 
-// browser is one tab of a headless Chromium, which is driven through the DevTools protocol on a pair of pipes.
-type browser struct {
+// Tab is one tab of a headless Chromium, which is driven through the DevTools protocol on a pair of pipes.
+type Tab struct {
 	t        *testing.T
 	requests *os.File
 	replies  *bufio.Reader
 	id       int
 	session  string
+
+	Requested []string // These URLs have been loaded, or tried.
+	Errors    []string // Scripts have thrown these.
 }
 
 type object = map[string]any
@@ -30,7 +34,9 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func openBrowser(t *testing.T) *browser {
+// Start skips the test unless "make browser" runs it.
+func Start(t *testing.T) *Tab {
+	t.Helper()
 	if os.Getenv("HA_TEST_BROWSER") == "" {
 		t.Skip("make browser runs it")
 	}
@@ -55,9 +61,11 @@ func openBrowser(t *testing.T) *browser {
 		defer time.AfterFunc(testkit.Timeout, func() { _ = cmd.Process.Kill() }).Stop()
 		_ = cmd.Wait()
 	})
-	b := &browser{t: t, requests: requests, replies: bufio.NewReader(replies)}
+	b := &Tab{t: t, requests: requests, replies: bufio.NewReader(replies)}
 	tab := b.call("Target.createTarget", object{"url": "about:blank"}).TargetID
 	b.session = b.call("Target.attachToTarget", object{"targetId": tab, "flatten": true}).SessionID
+	b.call("Network.enable", object{})
+	b.call("Runtime.enable", object{})
 	return b
 }
 
@@ -68,7 +76,7 @@ type result struct {
 	Result              struct{ Value any }
 }
 
-func (b *browser) call(method string, params object) result {
+func (b *Tab) call(method string, params object) result {
 	b.t.Helper()
 	b.id++
 	request := object{"id": b.id, "method": method, "params": params}
@@ -86,10 +94,21 @@ func (b *browser) call(method string, params object) result {
 			ID     int
 			Result result
 			Error  any
+			Method string
+			Params struct {
+				Request          struct{ URL string }
+				ExceptionDetails struct{ Text, URL string }
+			}
 		}
 		must(b.t, json.Unmarshal(text[:len(text)-1], &reply))
 		if reply.Error != nil {
 			b.t.Fatalf("%s: %v", method, reply.Error)
+		}
+		switch reply.Method {
+		case "Network.requestWillBeSent":
+			b.Requested = append(b.Requested, reply.Params.Request.URL)
+		case "Runtime.exceptionThrown":
+			b.Errors = append(b.Errors, reply.Params.ExceptionDetails.Text+" in "+reply.Params.ExceptionDetails.URL)
 		}
 		if reply.ID == b.id {
 			return reply.Result
@@ -97,26 +116,32 @@ func (b *browser) call(method string, params object) result {
 	}
 }
 
-func (b *browser) eval(expression string) any {
+func (b *Tab) Eval(expression string) any {
 	return b.call("Runtime.evaluate", object{"expression": expression}).Result.Value
 }
 
-func (b *browser) await(condition string) {
+func (b *Tab) Await(condition string) {
 	b.t.Helper()
-	testkit.Eventually(b.t, condition, func() bool { return b.eval(condition) == true })
+	testkit.Eventually(b.t, condition, func() bool { return b.Eval(condition) == true })
 }
 
-func (b *browser) open(url string) {
+func (b *Tab) Open(url string) {
 	b.call("Page.navigate", object{"url": url})
-	b.await(`location.href == "` + url + `" && document.readyState == "complete"`)
+	b.Await(`location.href == "` + url + `" && document.readyState == "complete"`)
 }
 
-func (b *browser) resize(width int) {
-	b.call("Emulation.setDeviceMetricsOverride", object{"width": width, "height": 400, "deviceScaleFactor": 1, "mobile": false})
+func (b *Tab) Resize(width, height int) {
+	b.call("Emulation.setDeviceMetricsOverride", object{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false})
 }
 
-// screenshot saves the whole page in the directory $HB_LOGS, if that is set.
-func (b *browser) screenshot(name string) {
+// Type enters text into the element that has the focus, and presses Enter.
+func (b *Tab) Type(text string) {
+	b.call("Input.insertText", object{"text": text})
+	b.call("Input.dispatchKeyEvent", object{"type": "keyDown", "key": "Enter", "text": "\r", "windowsVirtualKeyCode": 13})
+}
+
+// Screenshot saves the whole page in the directory $HB_LOGS, if that is set.
+func (b *Tab) Screenshot(name string) {
 	if dir := os.Getenv("HB_LOGS"); dir != "" {
 		picture := b.call("Page.captureScreenshot", object{"captureBeyondViewport": true}).Data
 		must(b.t, os.MkdirAll(dir, 0o755))
