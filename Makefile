@@ -19,7 +19,7 @@
 #   make availability     the outage of each fault [SETUP=F,W FAULT=cords,disk- STATE=sample LABS=4]
 #   make campaign         random administration and faults [SCHEDULES=50 SEED=1]
 #   make figures          measure published figures again, and rewrite the pages: ONLY=^outage/fw/
-#   make docs             rewrite the generated parts of the manual
+#   make docs             rewrite the generated parts of the manual; make recording rewrites the README's animation
 #   make recipes          the pages of docs/how-to, each on fresh machines [ONLY=postgresql]
 #   make hosts            the release, Enterprise Linux, ufw and arm64 [ONLY=Release]
 #   make next             guides and verbs on Debian testing, with uutils and sudo-rs
@@ -65,7 +65,7 @@ LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 # cache: it does not know of the programs that tests build and start.
 TESTS = $(filter-out |,$(subst ',,$(GATE) $(PREPARE) $(LONG))) gate test-system skips test check compile test-packages test-daemons \
 	sim sim-hashes sim-fresh fuzz soak soak-drbd soak-databases e2e pair bench-scrub kernel-subset interop-kernel availability \
-	docs hosts next soak-cluster bench-rivals bench-drill overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
+	docs recording hosts next soak-cluster bench-rivals bench-drill overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
 .PHONY: site figures all help build install install-heartbeatd install-drbdd packages release clean stores test-status bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
@@ -96,7 +96,7 @@ demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-scrub databases: SETS = drbd databases
 bench-drbd: SETS = bench
-availability campaign bench-rivals bench-drill overload soak-cluster life changes harmless vm playground next: SETS = machines
+availability recording campaign bench-rivals bench-drill overload soak-cluster life changes harmless vm playground next: SETS = machines
 hosts: SETS = hosts
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
@@ -307,6 +307,10 @@ soak-cluster:
 docs:
 	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./heartbeatd/internal/status/problem ./heartbeatd/internal/status/overview ./heartbeatd/internal/admin/verbs
 	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./tests/docs
+
+# recording: the animation of the README, from a real run.
+recording:
+	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_RECORDING=yes $(GOTEST) -timeout 20m -v -run '^TestRecording$$' ./tests/availability
 
 figures:
 	@tests/figures.sh '$(value ONLY)'

@@ -105,8 +105,10 @@ func TestRetryDoesNotFollowASplitBrain(t *testing.T) {
 	bootWithTypo(r.B)
 	r.B.Do("sh", "-c", repairConf)
 	r.B.Expect("WFConnection */* */*", soon)
-	r.A.Do("drbdadm", "adjust", "r0")
+	// Only the node whose handler ends first is sure to become StandAlone.
+	r.A.Do("sh", "-ec", editConf(`s/net {/handlers { split-brain "sleep 5"; } net {/`)+"; drbdadm adjust r0")
 	r.B.Expect(standAlone, soon)
+	r.A.Do("drbdadm", "disconnect", "r0")
 	time.Sleep(twoAttempts)
 	r.B.Expect(standAlone, soon)
 }
