@@ -81,6 +81,15 @@ func (t *Tracker) observeSpace(now time.Time, v *cluster.View) {
 	}
 }
 
+// observeLinks postpones the drills while a client link of this node is down, because the sandbox would lack that network.
+// A drill follows when the link is back: one that was running when it went down says nothing.
+func (t *Tracker) observeLinks(now time.Time, v *cluster.View) {
+	if slices.ContainsFunc(v.Troubles, func(p cluster.Trouble) bool { return p.Kind == "standby_no_carrier" && p.Node == v.Node }) {
+		t.obstacle = "a client link of this node is down"
+		t.need(now)
+	}
+}
+
 func (t *Tracker) observeChanges(now time.Time, stamps [3]uint32) {
 	for i, stamp := range stamps {
 		if stamp != 0 && t.stamps[i] != 0 && stamp != t.stamps[i] {

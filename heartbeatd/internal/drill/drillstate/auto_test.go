@@ -115,6 +115,22 @@ func TestFullFileSystemIsNotBlamedOnTheStandby(t *testing.T) {
 	n.want(time.Minute, "q")
 }
 
+func TestDrillWaitsForTheClientNetworkAndIsRepeatedAfterIt(t *testing.T) {
+	n := newNode(t)
+	linkDownOn := func(node string) {
+		n.view.Troubles = []cluster.Trouble{{Node: node, Kind: "standby_no_carrier", Subject: "eth0"}}
+	}
+	n.yields = Result{Outcome: Failed, Fault: Service}
+	linkDownOn("b")
+	n.want(time.Hour, "")
+	linkDownOn("c")
+	n.want(time.Minute, "q drill_failed")
+	linkDownOn("b") // The drill has failed before the problem was reported.
+	n.want(10*time.Second, " drill_failed")
+	n.view.Troubles, n.yields = nil, Result{Outcome: Passed}
+	n.want(time.Minute, "q")
+}
+
 func TestRateOfDrillsIsLimited(t *testing.T) {
 	n, drills := newNode(t), 0
 	for range 600 {

@@ -79,6 +79,7 @@ func (t *Tracker) Observe(now time.Time, v *cluster.View, in Inputs, last Result
 	t.last, t.unreadable, t.obstacle = last, unreadable, Obstacle(v, t.Drill.Group)
 	if t.Drill.Auto {
 		t.obstacle = cmp.Or(Wait(v, t.Drill.Group), in.Busy)
+		t.observeLinks(now, v)
 	}
 	t.observeSpace(now, v)
 	t.standbySince, t.readySince = cmp.Or(t.standbySince, now), cmp.Or(t.readySince, now)
