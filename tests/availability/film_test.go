@@ -72,7 +72,7 @@ func (s *scene) shown(at time.Time) time.Duration {
 	if s.limit == 0 || whole <= s.limit || passed == 0 {
 		return passed
 	}
-	return readingTime + time.Duration(float64(passed) * float64(s.limit) / float64(whole))
+	return readingTime + time.Duration(float64(passed)*float64(s.limit)/float64(whole))
 }
 
 func (s *scene) length() time.Duration { return s.shown(s.end) + s.hold }

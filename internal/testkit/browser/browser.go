@@ -78,6 +78,15 @@ type result struct {
 
 func (b *Tab) call(method string, params object) result {
 	b.t.Helper()
+	r, refusal := b.send(method, params)
+	if refusal != nil {
+		b.t.Fatalf("%s: %v", method, refusal)
+	}
+	return r
+}
+
+func (b *Tab) send(method string, params object) (r result, refusal any) {
+	b.t.Helper()
 	b.id++
 	request := object{"id": b.id, "method": method, "params": params}
 	if b.session != "" {
@@ -101,9 +110,6 @@ func (b *Tab) call(method string, params object) result {
 			}
 		}
 		must(b.t, json.Unmarshal(text[:len(text)-1], &reply))
-		if reply.Error != nil {
-			b.t.Fatalf("%s: %v", method, reply.Error)
-		}
 		switch reply.Method {
 		case "Network.requestWillBeSent":
 			b.Requested = append(b.Requested, reply.Params.Request.URL)
@@ -111,7 +117,7 @@ func (b *Tab) call(method string, params object) result {
 			b.Errors = append(b.Errors, reply.Params.ExceptionDetails.Text+" in "+reply.Params.ExceptionDetails.URL)
 		}
 		if reply.ID == b.id {
-			return reply.Result
+			return reply.Result, reply.Error
 		}
 	}
 }
@@ -120,9 +126,13 @@ func (b *Tab) Eval(expression string) any {
 	return b.call("Runtime.evaluate", object{"expression": expression}).Result.Value
 }
 
+// Await waits until the condition is true. The browser refuses to evaluate it while one page replaces another.
 func (b *Tab) Await(condition string) {
 	b.t.Helper()
-	testkit.Eventually(b.t, condition, func() bool { return b.Eval(condition) == true })
+	testkit.Eventually(b.t, condition, func() bool {
+		r, _ := b.send("Runtime.evaluate", object{"expression": condition})
+		return r.Result.Value == true
+	})
 }
 
 func (b *Tab) Open(url string) {
