@@ -34,10 +34,12 @@ func TestSite(t *testing.T) {
 	for _, width := range []int{390, 1400} {
 		b.Resize(width, 844)
 		for query, want := range map[string]string{
-			"split brain":        "docs/recovery/runbook.html",
-			"upgrade PostgreSQL": "docs/how-to/upgrade-database.html",
-			"backup":             "docs/how-to/backup.html",
-			"witness":            "docs/how-to/witness.html",
+			"split brain":                        "docs/recovery/runbook.html",
+			"upgrade PostgreSQL":                 "docs/how-to/upgrade-database.html",
+			"failover did not happen":            "docs/recovery/runbook.html#the-failover-did-not-happen",
+			"both nodes down after power outage": "docs/recovery/runbook.html",
+			"backup":                             "docs/how-to/backup.html",
+			"witness":                            "docs/how-to/witness.html",
 		} {
 			b.Open(root + "index.html")
 			if width < 1000 { // The search is in the menu, whose button works a moment after the page has loaded.
