@@ -47,7 +47,7 @@ func (r *Roster) EndInitdead() {
 	}
 }
 
-// DiscountMaintenance keeps the time out of ActiveAt in which this node or the other one is in maintenance mode.
+// DiscountMaintenance advances each node's ActiveAt by the time that it or the local node has spent in maintenance mode.
 func (r *Roster) DiscountMaintenance() {
 	for _, p := range r.Nodes {
 		switch paused := r.life.InMaintenance() || p.InMaintenance(); {
