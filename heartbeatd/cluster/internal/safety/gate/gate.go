@@ -233,7 +233,7 @@ func (t *Gate) admit(groups []int) (admitted []int) {
 	}
 	for _, g := range groups {
 		if b := t.groupBlocker(g); b.Blocks() {
-			t.groups.Here[g].Defer()
+			t.groups.DeferUnlessStopFollows(g)
 			t.logReason(g, b)
 		} else {
 			_, withheld, _ := t.Divide(g)

@@ -1,11 +1,13 @@
 package gate_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/coretest"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
@@ -47,6 +49,27 @@ func TestQueuedStart(t *testing.T) {
 		}
 		if reason := r.Gate.Blocker(0).Reason; reason != c.reason || effect != c.effect {
 			t.Errorf("%s: got %q and %q, want %q and %q", name, reason, effect, c.reason, c.effect)
+		}
+	}
+}
+
+// The last request counts, also if the gate is closed when an earlier start has its turn.
+func TestDeferredStartDoesNotOvertakeAStop(t *testing.T) {
+	for requests, deferred := range map[string]bool{"start": true, "start stop": false, "stop start": true, "start stop start": true, "start start stop": false} {
+		r := coretest.New(2)
+		r.PeerHolds = true
+		for _, request := range strings.Fields(requests) {
+			if request == "start" {
+				r.Gate.Start([]int{0}, false, nil)
+			} else {
+				r.Groups.Enqueue(model.Release, []int{0}, false, nil)
+			}
+		}
+		for range strings.Fields(requests) {
+			r.Groups.NextJob(r.Gate.HoldsBack).TakeTurn()
+		}
+		if got := r.Groups.Here[0].Deferred; got != deferred {
+			t.Errorf("%s: deferred is %t, want %t", requests, got, deferred)
 		}
 	}
 }

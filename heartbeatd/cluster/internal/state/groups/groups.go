@@ -6,7 +6,7 @@
 // Other packages read the fields, and change them only through methods. These invariants hold after each step:
 //
 //   - A group that is starting or stopping has a running job, unless it is Interrupted. Otherwise it would stay so for ever.
-//   - A running group is not Deferred. Queuing a stop cancels a start that is deferred at that time.
+//   - A running group is not Deferred. A stop cancels each start that was requested before it, also one that is deferred later.
 //   - Queue.Pending is true exactly for the groups of queued and running jobs.
 package groups
 

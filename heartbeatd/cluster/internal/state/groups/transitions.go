@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
@@ -87,6 +88,13 @@ func (g *Group) Park() {
 	g.Parked = true
 	if g.Reason == StoppedOnRequest {
 		g.set(model.GroupStopped, "")
+	}
+}
+
+// DeferUnlessStopFollows defers a queued start whose turn has come. It would otherwise overtake a stop that was requested later.
+func (tb *Table) DeferUnlessStopFollows(g int) {
+	if !slices.Contains(tb.Jobs.Releases(), g) {
+		tb.Here[g].Defer()
 	}
 }
 
