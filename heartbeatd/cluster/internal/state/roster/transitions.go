@@ -128,8 +128,12 @@ func (p *Peer) ForgetIncarnation(now time.Time) {
 	p.Announced, p.Deadtime, p.LastStatus, p.RestartedAt = false, 0, time.Time{}, now
 }
 
-// MissedIncarnation records that a third node has declared a later incarnation of the dead peer dead.
+// MissedIncarnation records that a third node has declared a later incarnation of the dead peer dead. That incarnation may
+// have started any group. The record of maintenance mode stays, because it may have been stopped in that mode too.
 func (p *Peer) MissedIncarnation(gen uint64) {
+	if p.HasGeneration() { // Otherwise gen may be the incarnation that an earlier daemon of this node has recorded.
+		p.Report.Runs = ""
+	}
 	p.SetGeneration(gen)
 	p.DeclaredGen, p.FormerSeq, p.StatusSeq, p.ReportSeq, p.Report.Seq = gen, 0, 0, 0, 0
 }
