@@ -112,3 +112,25 @@ func TestRetryDoesNotFollowASplitBrain(t *testing.T) {
 	time.Sleep(twoAttempts)
 	r.B.Expect(standAlone, soon)
 }
+
+// The node whose handler ends second waits for a connection. That must not resolve the split brain.
+func TestRetryBesideASplitBrainKeepsBothCopies(t *testing.T) {
+	r := retrying(t)
+	resyncAfter(r, "drbdadm primary --force r0 && echo other | dd of=/dev/drbd0 bs=4k conv=sync,fsync && drbdadm secondary r0")
+	r.A.Do("drbdadm", "disconnect", "r0")
+	r.B.Do("sh", "-ec", editConf(`s/net {/handlers { split-brain "sleep 2"; } net {/`))
+	bootWithTypo(r.B)
+	r.B.Do("sh", "-c", repairConf)
+	for range 2 {
+		r.B.Expect("WFConnection */* */*", soon)
+		seen := r.B.Logged("Split-Brain detected but unresolved")
+		r.A.Do("drbdadm", "connect", "r0")
+		r.A.Expect(standAlone, soon)
+		time.Sleep(twoAttempts)
+		if r.B.Logged("Split-Brain detected but unresolved") != seen+1 {
+			t.Fatal("B has not reported the split brain exactly once")
+		}
+	}
+	r.A.Do("sh", "-ec", "head -c 4 /dev/drbd0 | grep -x new")
+	r.B.Do("sh", "-ec", "drbdadm primary r0; head -c 6 /dev/drbd0 | grep -x other")
+}
