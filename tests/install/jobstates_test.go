@@ -81,8 +81,11 @@ func TestJobStates(t *testing.T) {
 			'disk discard notes serv-b -n' 'node add serv-b -n' 'backup notes -n' 'restore -n true' status timeline; do ssh serv-a hb $verb </dev/null; done
 		ssh serv-b hb drill --standby && snapshot | diff /tmp/before -`, 0, "")
 
-	f.expect("serv-a", `sed -i '/^serv-a/s/$/ count.timer/' /etc/ha.d/haresources && hb apply -y && for i in $(seq 10); do timeout 60 hb move notes -y --force && sleep 2 || exit; done
-		[ $(wc -l </srv/notes/runs) -ge 3 ] && seq $(sed -n '1p;$p' /srv/notes/runs) | diff - /srv/notes/runs`, 0, "")
+	// However fast the switchovers are, they must go on for three due times.
+	f.expect("serv-a", `sed -i '/^serv-a/s/$/ count.timer/' /etc/ha.d/haresources && hb apply -y || exit
+		end=$(($(date +%s) + 47))
+		while [ $(date +%s) -lt $end ]; do for node in serv-b serv-a; do timeout 60 hb move notes -y --force && sleep 2 || exit; done; done
+		cat /srv/notes/runs; [ $(wc -l </srv/notes/runs) -ge 3 ] && seq $(sed -n '1p;$p' /srv/notes/runs) | diff - /srv/notes/runs`, 0, "")
 
 	f.expect("serv-a", `sed -i '/^serv-a/s/$/`+timers+`/' /etc/ha.d/haresources
 		echo 'monitor notes interval=1s kill=3s /usr/bin/test ! -e /run/hung' >>/etc/ha.d/haext.cf; hb apply -y && `+"{ "+inStates+"; }", 0, "")
