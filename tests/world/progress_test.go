@@ -127,3 +127,17 @@ func TestMixedTimingsDisturbNothing(t *testing.T) {
 		}
 	}
 }
+
+// The active node writes alone, loses its disk, and restarts heartbeatd before the standby hears it. Only drbdd still knows
+// that the standby is behind.
+func TestNewerDiskIsAwaitedAfterARestart(t *testing.T) {
+	const s = time.Second
+	for _, setup := range world.Setups {
+		t.Run(setup, func(t *testing.T) {
+			t.Parallel()
+			survive(t, setup, world.Progress{From: 240 * s},
+				world.Fault{At: faultAt, Do: "power off", On: standby, For: 15 * s}, world.Fault{At: faultAt, Do: "isolate", On: standby, For: 55 * s},
+				world.Fault{At: 60 * s, Do: "fail disk", On: active, For: 60 * s}, world.Fault{At: 65 * s, Do: "stop heartbeatd", On: active, For: 20 * s})
+		})
+	}
+}

@@ -40,11 +40,11 @@ func (st *State) Lease() time.Duration {
 }
 
 func (st *State) observeCopies() {
-	if st.roster.Partner() != nil && st.cfg.Quorum.Mind.Takes() { // The last incarnation has continued alone.
-		for _, v := range st.Mirrors {
-			if name := v.Resource(); !v.Primary && st.Mirrors.OfResource(name).Diskless() {
-				st.Copies.Mirror(name).ResumeClaim(st.clock.Now, st.cfg.Copies[name])
-			}
+	hadVote := st.roster.Partner() != nil && st.cfg.Quorum.Mind.Takes()
+	for _, v := range st.Mirrors {
+		continuedAlone := hadVote || !v.Connected() && v.PeerDisk == "Outdated" // This is about the last incarnation.
+		if name := v.Resource(); continuedAlone && !v.Primary && st.Mirrors.OfResource(name).Diskless() {
+			st.Copies.Mirror(name).ResumeClaim(st.clock.Now, st.cfg.Copies[name])
 		}
 	}
 	st.Copies.Observe(st.clock.Now, st.Mirrors)
