@@ -51,6 +51,35 @@ func TestResumedMachineThatIsStopping(t *testing.T) {
 	}
 }
 
+// TestResumedMachineThatHasStopped lets the loser stop its group while it is cut off. Its reports from that time are
+// retransmitted, and arrive after a status that shows the group as stopped.
+func TestResumedMachineThatHasStopped(t *testing.T) {
+	for seed := range uint64(16) {
+		config := Arbitrated("B", seed)
+		config.Direct, config.Serial, config.PerGroup = true, true, seed%2 == 0
+		w := newWorld(config, nil)
+		_, err := w.play(func() {
+			w.firstStart()
+			w.awaitOK()
+			m := w.byRole(w.machines)[active]
+			w.inflict("suspend vm", m, 30*second)
+			w.wait(20 * second)
+			w.inflict("fail service", m, 14*second)
+			w.inflict("cut everything", m, 17*second)
+			w.inflict("fail disk", m, 25*second)
+			for range 400 {
+				if w.wait(second / 10); !m.peer().services[0].app.alive {
+					t.Errorf("seed %d: the winner has stopped the group: %s", seed, w.status())
+					return
+				}
+			}
+		})
+		if err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+	}
+}
+
 func resumeAfterFailover(t *testing.T, w *World, faults []string, length time.Duration) {
 	w.unaided = true
 	w.firstStart()

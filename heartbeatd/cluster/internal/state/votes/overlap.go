@@ -89,11 +89,29 @@ func (vt *Tally) notifyOutvoted(p *roster.Peer) {
 	vt.out.SendStatusWith(vt.roster.AnnouncedDeadtime())
 }
 
+// outdatesReport reports whether this node has won the vote, and a later status shows that p has stopped a group that its
+// resource report m still lists and that runs here. Such a report was retransmitted, and this node would give way to it.
+func (vt *Tally) outdatesReport(p *roster.Peer, m *message.Message) bool {
+	runs := m.Get(reports.FieldRuns)
+	if vt.OverlapEvidence(p).Decide() != arbiter.Outvotes || model.SeqOf(m) >= p.Report.Seq || len(runs) != len(vt.groups.Here) {
+		return false
+	}
+	for g := range len(runs) {
+		if runs[g] != model.GroupLetters[model.GroupStopped] && vt.groups.RunsHere(g) && !vt.roster.ReportedState(p, g).Runs() {
+			return true
+		}
+	}
+	return false
+}
+
 // DeferReport holds m back if it is a resource report that shows an overlap, and reports whether it has done so. Only a
 // status says whether p has won the vote, and an answer to the report would make a winner with an older release give way.
 func (vt *Tally) DeferReport(p *roster.Peer, t string, m *message.Message) bool {
 	if t != "resource" {
 		return false
+	}
+	if vt.outdatesReport(p, m) {
+		return true // It is never due. A newer one follows, or is requested.
 	}
 	ifWon := vt.OverlapEvidence(p)
 	ifWon.Peer = ifWon.Peer.Won()
