@@ -66,7 +66,7 @@ func (w *World) excusedByPause(winner, loser *service) bool {
 	}
 	m.clockPause.overtaken = true
 	m.after(left, func() {
-		if winner.active && loser.active {
+		if winner.active && loser.active && !winner.m.heart.inMaintenance() && !m.heart.inMaintenance() {
 			w.fail("H1", "group %d is still active on both nodes %s after the pause of %s", loser.g, limit, m)
 		}
 		m.clockPause.overtaken = false

@@ -80,6 +80,31 @@ func TestResumedMachineThatHasStopped(t *testing.T) {
 	}
 }
 
+// TestResumedMachineInMaintenance has a loser that is not reset for having lost the vote. Its stop hangs on the suspended
+// mirror, and the reset follows the time limit of that stop.
+func TestResumedMachineInMaintenance(t *testing.T) {
+	w := newWorld(Arbitrated("W", 1), nil)
+	_, err := w.play(func() {
+		w.firstStart()
+		w.awaitOK()
+		m := w.byRole(w.machines)[active]
+		w.inflict("suspend vm", m, 40*second)
+		w.wait(30 * second)
+		w.inflict("maintenance", m.peer(), 10*time.Minute)
+		w.wait(12 * second)
+		if loser := m.services[0]; loser.vip || loser.app.alive {
+			t.Errorf("the loser still serves: %s", w.status())
+		}
+		w.wait(5 * time.Minute)
+		if m.services[0].active || !m.peer().services[0].app.alive {
+			t.Errorf("the group does not run on the winner alone: %s", w.status())
+		}
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
 func resumeAfterFailover(t *testing.T, w *World, faults []string, length time.Duration) {
 	w.unaided = true
 	w.firstStart()
