@@ -111,3 +111,33 @@ func TestDisklessNodeWaitsForItsNewerDisk(t *testing.T) {
 		}
 	}
 }
+
+// The standby loses a pending write in a power cut, and the active node is lost before it may continue alone. That write was
+// never acknowledged, so the standby can serve when it returns.
+func TestStandbyReturnsWithoutAPendingWrite(t *testing.T) {
+	for _, loss := range []string{"unplug", "suspend vm"} {
+		for seed := range uint64(12) {
+			w := newWorld(Arbitrated("FW", seed), nil)
+			_, err := w.play(func() {
+				w.firstStart()
+				w.awaitOK()
+				nodes := w.byRole(w.machines)
+				a, b := nodes[active], nodes[standby]
+				w.wait(5 * second)
+				w.inflict("cut management", a, 10*second)
+				w.inflict("hang disk", b, 3*second)
+				w.wait(2 * second)
+				w.inflict("power off", b, 10*second)
+				w.wait(5 * second)
+				w.inflict(loss, a, 2*time.Minute)
+				w.wait(90 * second)
+				if !b.services[0].app.alive {
+					t.Errorf("%s, seed %d: the standby does not serve: %s", loss, seed, w.status())
+				}
+			})
+			if err != nil {
+				t.Errorf("%s, seed %d: %v", loss, seed, err)
+			}
+		}
+	}
+}

@@ -22,6 +22,8 @@ type lineage struct {
 	// fell is when a takeover elsewhere made it older: it is not, as long as nothing was
 	// acknowledged there.
 	fell uint64
+	// cut is when a power cut took back a write that its Primary has. That write may never have been acknowledged.
+	cut uint64
 }
 
 // mayRead adds to loss.
@@ -219,7 +221,7 @@ func (w *world) lostData(v *volume, n *node, slot int, before, after block) {
 	if n.app == nil && p.app != nil && !second {
 		good := v.lin[p.i].current && p.vols[v.nr].meta.flags.Has(metadata.WasUpToDate) // for the successor of its daemon
 		if x := p.vol(v.nr); p.core == nil && good || x != nil && x.Disk == wire.UpToDate {
-			l.current, l.loss = false, nil
+			l.current, l.loss, l.cut = false, nil, w.order
 			w.note("vol %d: %s lost data that its Primary has", v.nr, n)
 			return
 		}
@@ -366,7 +368,7 @@ func (v *volume) promoted(n *node, force bool) {
 		src = n.i
 	}
 	l := &v.lin[src]
-	if l.br != nil && !l.current && ((w.p.net.Protocol != 'C' || l.br.last < l.fell) && (n.peer().app == nil || w.isPaused(n.peer())) || v.remote[1-src] || l.br.last == 0) {
+	if l.br != nil && !l.current && ((w.p.net.Protocol != 'C' || l.br.last < l.fell || l.br.last <= l.cut && w.outside != nil) && (n.peer().app == nil || w.isPaused(n.peer())) || v.remote[1-src] || l.br.last == 0) {
 		l.current = v.holdsAll(src, l.br) // see forget, a resync that never began, a Primary that promised nothing: its disk may have all the same
 	}
 	switch {
