@@ -141,3 +141,28 @@ func TestStandbyReturnsWithoutAPendingWrite(t *testing.T) {
 		}
 	}
 }
+
+// A stop that was killed has failed, whatever the status says. Otherwise the daemon could still complete the promotion.
+func TestPromotionInAHungDaemonEndsWithAReset(t *testing.T) {
+	w := newWorld(Arbitrated("W", 1), nil)
+	_, err := w.play(func() {
+		w.firstStart()
+		w.awaitOK()
+		nodes := w.byRole(w.machines)
+		a, b := nodes[active], nodes[standby]
+		boot := b.boot
+		w.inflict("unplug", a, 5*time.Minute)
+		for end := w.Now() + time.Minute; !b.services[0].active && w.Now() < end; {
+			w.wait(time.Millisecond)
+		}
+		w.inflict("hang drbdd", b, 90*second)
+		w.wait(85 * second)
+		if b.boot == boot {
+			t.Errorf("the node was not reset: %s", w.status())
+		}
+		w.wait(time.Minute)
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}

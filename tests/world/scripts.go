@@ -162,10 +162,11 @@ func (h *heart) stopFrom(s *service, first int, done func()) {
 			done()
 			return
 		}
+		began := w.Now()
 		h.script(s, s.chain[k], "stop", func(ok bool) {
 			switch {
 			case h.run != run:
-			case ok, tries == 1 && !s.chain[k].status():
+			case ok, tries == 1 && w.Now()-began < w.scriptLimit() && !s.chain[k].status(): // No status excuses a killed stop.
 				next(k-1, stopTries)
 			case tries > 1:
 				h.m.after(second, func() { next(k, tries-1) })
@@ -176,6 +177,13 @@ func (h *heart) stopFrom(s *service, first int, done func()) {
 		})
 	}
 	next(len(s.chain)-1, stopTries)
+}
+
+func (w *World) scriptLimit() time.Duration {
+	if w.c.Timed {
+		return max(w.init.ext.StartTimeout, w.init.ext.StopTimeout)
+	}
+	return scriptLimit
 }
 
 // script runs a script: it takes its time, and its time is limited.
@@ -191,10 +199,6 @@ func (h *heart) script(s *service, r resource, op string, done func(ok bool)) {
 			done(ok)
 		}
 	}
-	limit := scriptLimit
-	if w.c.Timed {
-		limit = max(w.init.ext.StartTimeout, w.init.ext.StopTimeout)
-	}
 	kill := func() {
 		if !over && h.m.boot == boot {
 			w.note("%s: %s %s is killed", h.m, r.name(), op)
@@ -202,7 +206,7 @@ func (h *heart) script(s *service, r resource, op string, done func(ok bool)) {
 			end(false)
 		}
 	}
-	h.m.after(limit, kill)
+	h.m.after(w.scriptLimit(), kill)
 	if r == s.chain[0] && op == "start" {
 		s.cancelPromotion = kill
 	}
