@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/outdate"
@@ -117,6 +118,9 @@ func (w *World) forked(g int, f fork) {
 	}
 	w.stats.Forks++
 	w.note("group %d: history %d of %s comes from %d: %s (nothing missing: %v)", g, f.History, w.machines[f.Node], f.Parent, f.Why, f.Whole)
+	if w.except("unusedTakeover", f.Why == simworld.UnusedTakeover) {
+		return
+	}
 	if w.except("pausedPrimary", f.Whole && w.machines[1-f.Node].services[g].paused()) {
 		return
 	}

@@ -152,9 +152,7 @@ func TestPromotionInAHungDaemonEndsWithAReset(t *testing.T) {
 		a, b := nodes[active], nodes[standby]
 		boot := b.boot
 		w.inflict("unplug", a, 5*time.Minute)
-		for end := w.Now() + time.Minute; !b.services[0].active && w.Now() < end; {
-			w.wait(time.Millisecond)
-		}
+		w.awaitTakeover(b)
 		w.inflict("hang drbdd", b, 90*second)
 		w.wait(85 * second)
 		if b.boot == boot {
@@ -164,5 +162,39 @@ func TestPromotionInAHungDaemonEndsWithAReset(t *testing.T) {
 	})
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+// A promotion hangs on the standby's disk until that node loses its power. Nothing was written there, so the former
+// Primary is the source of the resync, although its reset has taken back an unflushed write.
+func TestUnfinishedPromotionIsOverwritten(t *testing.T) {
+	for seed := range uint64(8) {
+		w := newWorld(Arbitrated("FW", seed), nil)
+		_, err := w.play(func() {
+			w.firstStart()
+			w.awaitOK()
+			nodes := w.byRole(w.machines)
+			a, b := nodes[active], nodes[standby]
+			w.clients[0].last++
+			a.services[0].app.change(0, w.clients[0].last, false, func() { w.inflict("hang service", a, 20*second) })
+			w.wait(second)
+			w.inflict("power off", a, 20*second)
+			w.awaitTakeover(b)
+			w.inflict("hang controller", b, 47*second)
+			w.wait(30 * second)
+			w.inflict("power off", b, 30*second)
+			w.wait(time.Minute)
+			w.awaitOK()
+		})
+		if err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+	}
+}
+
+// awaitTakeover returns when m has begun to start the group, before its first script has run.
+func (w *World) awaitTakeover(m *machine) {
+	for end := w.Now() + time.Minute; !m.services[0].active && w.err() == nil && w.Now() < end; {
+		w.wait(time.Millisecond)
 	}
 }

@@ -81,6 +81,10 @@ func (v *volume) served(n *node) *branch {
 // secondPrimary is why a history begins that has all of another.
 const secondPrimary = "a second Primary"
 
+// UnusedTakeover is why a history begins on a former Primary whose peer has taken over and acknowledged nothing. It has
+// every flushed write.
+const UnusedTakeover = "the peer has acknowledged nothing since its takeover"
+
 // fork begins a history with what a disk holds.
 func (v *volume) fork(i int, why string, forced bool) {
 	w := v.w

@@ -171,7 +171,11 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 		}
 		if !s.current {
 			// It is what counts from now on. Without a history it was forced to be good in one of several volumes.
-			v.fork(1-n.i, "older data that somebody wanted", s.br != nil && s.br.forced)
+			why := "older data that somebody wanted"
+			if s.br == t.br && v.nothingAcknowledgedSince(*t, *s) {
+				why = UnusedTakeover
+			}
+			v.fork(1-n.i, why, s.br != nil && s.br.forced)
 		}
 	}
 	if s.current {

@@ -212,7 +212,7 @@ func (p *Pair) emergency(n *node, reason string) {
 func (p *Pair) fencePeer(n *node, done func(code int)) { p.s.FencePeer(n.i, done) }
 
 func (p *Pair) forked(i int, b *branch) {
-	f := Fork{Node: i, History: b.id, Why: b.why, Whole: b.why == secondPrimary}
+	f := Fork{Node: i, History: b.id, Why: b.why, Whole: b.why == secondPrimary || b.why == UnusedTakeover}
 	if b.parent != nil {
 		f.Parent = b.parent.id
 	}
