@@ -6,7 +6,7 @@ BUILD_COMMIT = $(shell [ ! -e .git ] || git describe --always --dirty --abbrev=1
 LDFLAGS = -s -w $(addprefix -X example.org/classicha.git/internal/release.,Version=$(VERSION) $(addprefix commit=,$(BUILD_COMMIT)))
 
 # The last release. The upgrade tests, apidiff and version-check compare with it.
-RELEASED = 527faafc466e81e77f1b33ba4c4479971dff9a77
+RELEASED = 571af659dc55093ece81334396effccfd7911733
 
 .PHONY: version-check
 version-check:

@@ -10,7 +10,7 @@ import (
 
 // Version is the version of both programs and their packages. The scripts in etc/packaging read this line, and
 // "make VERSION=" overrides it.
-var Version = "0.6.0"
+var Version = "0.7.0"
 
 // commit is set by make in a git checkout. In a source archive, "git archive" has replaced the placeholder.
 var commit = "$Format:%H$"
