@@ -2,6 +2,7 @@ package install
 
 import (
 	"context"
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -58,16 +59,22 @@ ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/lab; /usr/sbin/sshd -f /dev/null -h /
 
 var recap = regexp.MustCompile(`(?m)^(serv-[ab]) .* changed=(\d+) `)
 
-// run plays it. It returns the machines on which something has changed.
-func (p *playbook) run(t *testing.T, more ...string) (changed []string) {
-	t.Helper()
+// try plays it, and returns the output.
+func (p *playbook) try(more ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 8*time.Minute)
 	defer cancel()
 	cmd := p.control.Command(ctx, slices.Concat(p.command, more)...)
 	cmd.WaitDelay = time.Second // the connections to the machines stay open for a while
-	began := time.Now()
 	out, err := cmd.CombinedOutput()
 	p.printed.Write(out)
+	return out, err
+}
+
+// run plays it. It returns the machines on which something has changed.
+func (p *playbook) run(t *testing.T, more ...string) (changed []string) {
+	t.Helper()
+	began := time.Now()
+	out, err := p.try(more...)
 	if err != nil {
 		t.Fatalf("ansible-playbook %q: %v\n%s", more, err, out)
 	}
@@ -220,6 +227,23 @@ func TestAnsibleStartsNoFencingNodeAlone(t *testing.T) {
 	if changed := p.run(t, options...); len(changed) > 0 {
 		t.Errorf("a repetition has changed %q", changed)
 	}
+}
+
+func TestAnsibleInstalledFiles(t *testing.T) {
+	p := newPlaybook(t)
+	addFenceAgent(p.a)
+	install := "heartbeatd_package=" + pack(t, "heartbeatd", "deb")
+	checkInstalledFiles(t, p.a, func(settings []string, drbd string) (string, bool) {
+		if drbd != "" { // The findings of hb check must be shown without -v.
+			p.command = slices.DeleteFunc(p.command, func(arg string) bool { return arg == "-v" })
+		}
+		vars, err := json.Marshal(map[string]any{"heartbeatd_settings": settings, "heartbeatd_drbd": drbd})
+		if err != nil {
+			t.Fatal(err)
+		}
+		out, err := p.try("-e", install, "-e", string(vars), "--limit", "serv-a")
+		return string(out), err == nil
+	})
 }
 
 // upgrade makes the next version of the package, with another program.

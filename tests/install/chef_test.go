@@ -52,7 +52,7 @@ func TestChef(t *testing.T) {
 		t.Fatal(err)
 	}
 	answers := cluster["heartbeatd"].(map[string]any)
-	converge := func(m machine, more ...string) (out string, updated string) {
+	try := func(m machine, more ...string) (out string, ok bool) {
 		t.Helper()
 		text, err := json.Marshal(cluster)
 		if err != nil {
@@ -60,7 +60,15 @@ func TestChef(t *testing.T) {
 		}
 		m.Write("/root/chef/cluster.json", string(text), 0o600)
 		args := append(slices.Clone(client), "-c", "/root/chef/solo.rb")
-		out = m.must(append(args, more...)...)
+		r := m.try(append(args, more...)...)
+		return r.Out, r.Code == 0
+	}
+	converge := func(m machine, more ...string) (out string, updated string) {
+		t.Helper()
+		out, ok := try(m, more...)
+		if !ok {
+			t.Fatalf("%s: the run has failed:\n%s", m.node.Name(), out)
+		}
 		found := regexp.MustCompile(`(\d+)/\d+ resources (?:would have been )?updated`).FindStringSubmatch(out)
 		if found == nil {
 			t.Fatalf("%s: it does not say what was updated:\n%s", m.node.Name(), out)
@@ -93,6 +101,16 @@ func TestChef(t *testing.T) {
 		t.Fatalf("a node that can fence was started alone:\n%s", out)
 	}
 	delete(answers, "fence")
+	usual := answers["settings"]
+	checkInstalledFiles(t, s.a, func(settings []string, drbd string) (string, bool) {
+		answers["settings"] = settings
+		if drbd != "" {
+			answers["drbd"] = drbd
+		}
+		defer delete(answers, "drbd")
+		return try(s.a)
+	})
+	answers["settings"] = usual
 	for _, m := range s.both() {
 		converge(m)
 	}
@@ -105,7 +123,7 @@ func TestChef(t *testing.T) {
 
 	answers["settings"] = []string{"deadtime 6", "initdead 20"}
 	for _, m := range s.both() {
-		if out, updated := converge(m); updated != "1" && updated != "2" { // Chef counts the reload
+		if out, updated := converge(m); updated != "2" && updated != "3" { // A file has two resources, and Chef counts the reload.
 			t.Errorf("%s: one file was to be changed, and %s resources were updated:\n%s", m.node.Name(), updated, out)
 		}
 	}
@@ -115,10 +133,8 @@ func TestChef(t *testing.T) {
 	}
 
 	answers["settings"] = []string{"dedtime 6"}
-	text, _ := json.Marshal(cluster)
-	s.a.Write("/root/chef/cluster.json", string(text), 0o600)
-	if r := s.a.try(append(slices.Clone(client), "-c", "/root/chef/solo.rb")...); r.Code == 0 || !strings.Contains(r.Out, `unknown directive "dedtime"`) {
-		t.Errorf("a mistake: exit code %d\n%s", r.Code, r.Out)
+	if out, ok := try(s.a); ok || !strings.Contains(out, `unknown directive "dedtime"`) {
+		t.Errorf("a mistake: the run has succeeded: %v\n%s", ok, out)
 	}
 	s.isCluster(t)
 }

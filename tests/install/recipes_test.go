@@ -118,3 +118,76 @@ func (s site) isCluster(t *testing.T) {
 		t.Errorf("the address is on %q", who)
 	}
 }
+
+// unfencedMirror is a drbd.conf without fencing and without a fence-peer handler.
+const unfencedMirror = `global { usage-count no; }
+resource r0 {
+    net { protocol C; }
+    device /dev/drbd0;
+    disk /dev/sdb;
+    meta-disk internal;
+    on serv-a { address 192.0.2.11:7788; }
+    on serv-b { address 192.0.2.12:7788; }
+}
+`
+
+// checkInstalledFiles checks that a recipe protects the passwords in its settings, and checks the node's own drbd.conf.
+// apply runs the recipe on m, which needs addFenceAgent. The settings have fence devices, so heartbeat is not started.
+func checkInstalledFiles(t *testing.T, m machine, apply func(settings []string, drbd string) (out string, ok bool)) {
+	t.Helper()
+	const password = "password-of-the-settings"
+	run := func(suffix, drbd string, more ...string) (string, bool) {
+		t.Helper()
+		out, ok := apply(append([]string{
+			"stonith_host serv-a fence_note ip=b password=" + password + suffix,
+			"stonith_host serv-b fence_note ip=a password=" + password + suffix,
+			"alert /bin/true https://user:" + password + suffix + "@alerts.example.org/",
+		}, more...), drbd)
+		log, _ := os.ReadFile(m.node.LogPath("syslog"))
+		if strings.Contains(out+string(log), password) {
+			t.Errorf("a password was printed or logged:\n%s\n%s", out, log)
+		}
+		return out, ok
+	}
+
+	for i, step := range []struct{ name, suffix string }{{"the first run", "-1"}, {"wide modes", "-1"}, {"wide modes and a new password", "-2"}} {
+		if i > 0 {
+			m.must("chmod", "644", "/etc/ha.d/ha.cf", "/etc/ha.d/haext.cf")
+		}
+		if out, ok := run(step.suffix, ""); !ok {
+			t.Fatalf("%s: the run has failed:\n%s", step.name, out)
+		}
+		if got, want := m.must("sh", "-c", "cd /etc/ha.d && stat -c %a ha.cf haext.cf authkeys haresources"), "600\n600\n600\n644"; got != want {
+			t.Errorf("%s: ha.cf, haext.cf, authkeys and haresources have the modes %q, want %q", step.name, got, want)
+		}
+	}
+	// Ansible's backups are beside the files, and Chef's are in /var/chef or /var/cinc.
+	backups := strings.Fields(m.try("sh", "-c", `grep -rls "$1" /etc/ha.d /var/*/backup`, "sh", password+"-1").Out)
+	if len(backups) == 0 {
+		t.Error("there is no backup with the old password")
+	}
+	for _, name := range backups {
+		if mode := m.must("stat", "-c", "%a", name); mode != "600" {
+			t.Errorf("%s contains the old password and has mode %s", name, mode)
+		}
+	}
+
+	if out, ok := run("-2", "", "dedtime 6"); ok || !strings.Contains(out, "unknown directive") {
+		t.Errorf("a mistake beside a password: the run has succeeded: %v\n%s", ok, out)
+	}
+
+	const drbd = "/dev/sdb:/srv/data"
+	m.must("mkdir", "-p", "/srv/data")
+	m.Write("/tmp/drbd.conf", unfencedMirror, 0o644) // It is beside the temporary directory, and must be ignored.
+	if out, ok := run("-2", drbd); ok || !strings.Contains(out, "there is no drbd.conf") {
+		t.Errorf("without drbd.conf: the run has succeeded: %v\n%s", ok, out)
+	}
+	m.Write("/etc/drbd.conf", unfencedMirror, 0o644)
+	if out, _ := run("-2", drbd); !strings.Contains(out, "r0 in /etc/drbd.conf has no fence-peer handler") {
+		t.Errorf("the mirror without fencing is not reported:\n%s", out)
+	}
+	if m.Read("/etc/drbd.conf") != unfencedMirror {
+		t.Error("the node's drbd.conf was changed")
+	}
+	m.must("rm", "/etc/drbd.conf", "/tmp/drbd.conf")
+}

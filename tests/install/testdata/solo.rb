@@ -1,5 +1,6 @@
 # Stands for chef-solo where there is none: ruby solo.rb -c solo.rb. It knows the resources that the cookbook
 # uses, and converges them for real, in the order and with the notifications of Chef.
+require 'fileutils'
 require 'json'
 require 'open3'
 
@@ -20,7 +21,7 @@ class Resource
     instance_eval(&block) if block
   end
 
-  %i(action content mode options sensitive source supports).each do |property|
+  %i(action content mode options owner sensitive source supports).each do |property|
     define_method(property) { |value| @set[property] = value }
   end
 
@@ -43,10 +44,18 @@ class Resource
     true
   end
 
+  def value(property) = @set[property].respond_to?(:call) ? @set[property].call : @set[property]
+
+  # As in Chef, a backup has the mode of the old file, and a resource without content only creates the file and sets its mode.
   def create_file
-    text = @set[:content].respond_to?(:call) ? @set[:content].call : @set[:content]
-    mode = @set[:mode].to_i(8)
-    return false if File.exist?(name) && File.read(name) == text && File.stat(name).mode & 0o777 == mode
+    text, mode = value(:content), value(:mode).to_i(8)
+    old = File.read(name) if File.exist?(name)
+    text ||= old || ''
+    return false if old == text && File.stat(name).mode & 0o777 == mode
+    if old && old != text
+      FileUtils.mkdir_p("/var/chef/backup#{File.dirname(name)}")
+      FileUtils.cp(name, "/var/chef/backup#{name}.chef-#{Time.now.strftime('%Y%m%d%H%M%S.%6N')}", preserve: true)
+    end
     File.open("#{name}.new", 'w', mode) { |f| f.write(text) }
     File.chmod(mode, "#{name}.new")
     File.rename("#{name}.new", name)

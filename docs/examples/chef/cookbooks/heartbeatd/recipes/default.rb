@@ -26,23 +26,27 @@ warn 'heartbeatd: not started, because it could fence its peer; when Chef has ru
 # With --why-run, a new machine has no hb init to run.
 installed = proc { ::File.exist?('/usr/sbin/hb_init') }
 written = nil
+wanted = proc { written ||= Heartbeatd.files(answers).merge('authkeys' => { content: "#{authkeys}\n", mode: '0600' }) }
 
-%w(ha.cf haresources haext.cf).each do |name|
-  file "/etc/ha.d/#{name}" do
-    content(lazy { (written ||= Heartbeatd.files(answers))[name] })
-    mode(name == 'ha.cf' && !answers['fence'].empty? ? '0600' : '0644')
-    sensitive !answers['fence'].empty? # the fence devices have passwords
+%w(ha.cf haresources haext.cf authkeys).each do |name|
+  target = "/etc/ha.d/#{name}"
+
+  # Chef gives the old file's mode to its backup, and for a moment to the new contents. So restrict the file to root first.
+  file target do
+    mode '0600'
+    sensitive true
+    only_if(&installed)
+    only_if { wanted.call[name][:content].b != (::File.binread(target) if ::File.exist?(target)) }
+  end
+
+  file target do
+    content(lazy { wanted.call[name][:content] })
+    owner 'root'
+    mode(lazy { wanted.call[name][:mode] })
+    sensitive true # any attribute may contain a password
     only_if(&installed)
     notifies :reload, 'service[heartbeat]' unless waits
   end
-end
-
-file '/etc/ha.d/authkeys' do
-  content "#{authkeys}\n"
-  mode '0600'
-  sensitive true
-  only_if(&installed)
-  notifies :reload, 'service[heartbeat]' unless waits
 end
 
 # A service that heartbeat manages must not also start at boot.
