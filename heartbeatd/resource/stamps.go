@@ -32,7 +32,7 @@ func stampDir(g Group, res Resource) string {
 }
 
 // persistentTimers returns those that a resource consists of.
-func (r *Runner) persistentTimers(ctx context.Context, res Resource) []string {
+func (r *Runner) persistentTimers(ctx context.Context, res Resource) []systemd.Unit {
 	if ext := path.Ext(res.Script); ext != ".timer" && ext != ".target" {
 		return nil
 	}
@@ -41,7 +41,7 @@ func (r *Runner) persistentTimers(ctx context.Context, res Resource) []string {
 		return nil
 	}
 	unit, parts, _ := r.look(ctx, t.unit) // If systemd does not answer, the start or the stop reports that.
-	return unitIDs(slices.DeleteFunc(append(parts, unit), func(u systemd.Unit) bool { return !u.Persistent }))
+	return slices.DeleteFunc(append(parts, unit), func(u systemd.Unit) bool { return !u.Persistent })
 }
 
 // stampUnit names the path unit and its service. A timer's own name may be that of an instance, or too long.
@@ -52,10 +52,16 @@ func stampUnit(timer string) string {
 // followStamps is called before a resource starts.
 func (r *Runner) followStamps(ctx context.Context, g Group, res Resource) {
 	dir := stampDir(g, res)
-	if dir == "" {
-		return
-	}
-	for _, timer := range r.persistentTimers(ctx, res) {
+	for _, u := range r.persistentTimers(ctx, res) {
+		timer := u.ID
+		if !u.NeedsLastRun() {
+			r.endStampUnit(ctx, timer) // It would copy the group's stamp back.
+			r.runForStamp(ctx, timer, "rm", "-f", "--", services.LocalStamp(timer))
+			continue
+		}
+		if dir == "" {
+			continue
+		}
 		r.endStampUnit(ctx, timer)
 		r.runForStamp(ctx, timer, services.Helper, "stamp", timer, dir)
 		r.runForStamp(ctx, timer, "systemd-run", "--quiet", "--collect", "--unit="+stampUnit(timer), "--description=Keep the last run of "+timer+" with its group",
@@ -67,10 +73,10 @@ func (r *Runner) followStamps(ctx context.Context, g Group, res Resource) {
 
 // saveStamps is called when a resource has stopped.
 func (r *Runner) saveStamps(ctx context.Context, g Group, res Resource) {
-	for _, timer := range r.persistentTimers(ctx, res) {
-		r.endStampUnit(ctx, timer)
-		if dir := stampDir(g, res); dir != "" {
-			r.runForStamp(ctx, timer, services.Helper, "stamp", timer, dir)
+	for _, u := range r.persistentTimers(ctx, res) {
+		r.endStampUnit(ctx, u.ID)
+		if dir := stampDir(g, res); dir != "" && u.NeedsLastRun() {
+			r.runForStamp(ctx, u.ID, services.Helper, "stamp", u.ID, dir)
 		}
 	}
 }
@@ -87,6 +93,6 @@ func (r *Runner) runForStamp(ctx context.Context, timer, name string, args ...st
 		if res.Err != nil {
 			why = res.Err.Error()
 		}
-		r.log(entityRM, "WARN", fmt.Sprintf("the last run of %s is not kept with its group, so its job may run again on another node: %s", timer, why))
+		r.log(entityRM, "WARN", fmt.Sprintf("the record of the last run of %s cannot be updated, so its job may be repeated or missed after a switchover: %s", timer, why))
 	}
 }

@@ -52,7 +52,7 @@ func (r *Runner) systemctl(ctx context.Context, args ...string) (string, error) 
 
 // showAll asks systemd about units. The answers are in the order of the questions.
 func (r *Runner) showAll(ctx context.Context, units ...string) ([]systemd.Unit, error) {
-	out, err := r.systemctl(ctx, append([]string{"show", "--no-pager", "-p", systemd.AllProperties + "," + systemd.ProcessProperties + ",ControlGroup,TimeoutStartUSec,ExecMainCode,Triggers,Persistent", "--"}, units...)...)
+	out, err := r.systemctl(ctx, append([]string{"show", "--no-pager", "-p", systemd.AllProperties + "," + systemd.ProcessProperties + ",ControlGroup,TimeoutStartUSec,ExecMainCode,Triggers,Persistent,TimersCalendar,TimersMonotonic", "--"}, units...)...)
 	if err != nil {
 		return nil, fmt.Errorf("systemctl show %s: %w", strings.Join(units, " "), err)
 	}

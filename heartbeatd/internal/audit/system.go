@@ -111,7 +111,7 @@ func ParseUnit(text string) Unit {
 	u := Unit{}
 	for line := range strings.Lines(text) {
 		property, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		if property == "EnvironmentFiles" { // It has one line for each file.
+		if property == "EnvironmentFiles" || property == "TimersMonotonic" { // They have one line for each value.
 			value = u[property] + " " + value
 		}
 		u[property] = value

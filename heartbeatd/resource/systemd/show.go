@@ -53,6 +53,7 @@ type Unit struct {
 	TriggeredBy []string // sockets, timers and the like that start it
 	Triggers    []string // the services and targets that it starts, if it is a socket, a timer or a path unit
 	Persistent  bool     // It is a timer that makes up for a missed run.
+	schedule    string   // the directives of a timer, as TimersCalendar and TimersMonotonic show them
 	Source      string   // what a generator made it of: an init script, /etc/fstab, ...
 
 	StartTimeout time.Duration // TimeoutStartUSec; 0 means none
@@ -136,6 +137,8 @@ func (u *Unit) set(name, value string) {
 		u.Triggers = slices.DeleteFunc(strings.Fields(value), func(name string) bool { return path.Ext(name) != ".service" && path.Ext(name) != ".target" })
 	case "Persistent":
 		u.Persistent = value == "yes"
+	case "TimersCalendar", "TimersMonotonic":
+		u.schedule += value
 	case "ConditionResult":
 		u.unmet = value == "no"
 	case "ConditionTimestampMonotonic":
@@ -155,6 +158,14 @@ func (u *Unit) set(name, value string) {
 // stays in effect, such as the roof over all clusters of PostgreSQL.
 func (u Unit) Running() bool {
 	return u.Active == "active" || u.Active == "reloading" || u.Active == "refreshing"
+}
+
+// NeedsLastRun reports whether a persistent timer must know its last run. Any other timer must not: systemd would drop an
+// OnBootSec= that has passed, and an interval would have no first run to count from.
+func (u Unit) NeedsLastRun() bool {
+	has := func(directive string) bool { return strings.Contains(u.schedule, "{ "+directive) }
+	intervalFromBoot := has("OnUnit") && (has("OnBoot") || has("OnStartup"))
+	return has("OnCalendar") && !intervalFromBoot
 }
 
 // Stopped: nothing of it runs, and nothing is about to start it. What failed is stopped
