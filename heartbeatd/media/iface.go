@@ -6,6 +6,8 @@ import (
 	"net/netip"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/proc"
 )
 
 // ifreq makes one request about an interface.
@@ -80,6 +82,7 @@ func Broadcast(iface string) (netip.Addr, error) {
 func sameInterface(iface string, index int) error {
 	now, err := ifIndex(iface)
 	switch {
+	case proc.IsShortage(err): // The open sockets still work, and could not be opened again.
 	case err != nil:
 		return lost(fmt.Sprintf("interface %s is gone", iface))
 	case now != index:

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/internal/proc"
 )
 
 // bodyMax is how much of a page is read: it must come, but nobody looks at it.
@@ -90,7 +91,7 @@ func (p *Prober) dial(ctx context.Context, q Question, target string) (net.Conn,
 		if failed == nil {
 			return c, nil
 		}
-		if err == nil || isShortage(failed) {
+		if err == nil || proc.IsShortage(failed) {
 			err = failed
 		}
 	}
@@ -99,7 +100,7 @@ func (p *Prober) dial(ctx context.Context, q Question, target string) (net.Conn,
 
 // unreached is the answer of a check that got no connection or no response.
 func unreached(target string, err error) Result {
-	if _, lookup := errors.AsType[*net.DNSError](err); lookup || isShortage(err) {
+	if _, lookup := errors.AsType[*net.DNSError](err); lookup || proc.IsShortage(err) {
 		return unknown("cannot check %s: %v", target, plain(err))
 	}
 	return bad("%s: %v", target, plain(err))

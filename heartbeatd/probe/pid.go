@@ -17,13 +17,15 @@ import (
 	"example.org/classicha.git/internal/fdwait"
 	"example.org/classicha.git/internal/pace"
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/proc"
 )
 
 // process checks that the process of a PID file lives and is the service. If there is no such process, the status of
 // the resource decides: the service may have restarted with another PID. Only if the script cannot tell does the file.
 func (p *Prober) process(ctx context.Context, q Question) Result {
 	held, err := Hold(q.Check.Target)
-	if isShortage(err) {
+	if proc.IsShortage(err) {
 		return unknown("cannot read %s: %v", q.Check.Target, plain(err))
 	}
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
@@ -20,6 +21,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/proc"
 )
 
 // CallLimit bounds a request to drbdd. A drbdd that hangs is a problem to report, and no reason to wait.
@@ -142,6 +144,9 @@ func (w *Watch) read(ctx context.Context) ([]volume, error) {
 	}
 	if err == nil {
 		return drbddVolumes(answer), nil
+	}
+	if proc.IsShortage(err) && !errors.Is(err, syscall.EAGAIN) { // EAGAIN is the full queue of a drbdd that hangs.
+		return nil, err
 	}
 	if !control.NotRunning(err) {
 		return nil, errDrbddSilent
