@@ -36,6 +36,7 @@ type handover struct {
 	Unsaved    []writer.Request
 	Abandoned  []resource.HungCall
 	Outages    health.Outages
+	Watchdogs  []string // These devices are still armed.
 }
 
 // incarnation returns nil if there is no handover.

@@ -143,29 +143,45 @@ func TestNoQuorumStopWithAWatchdogThatRefusesItsTimeout(t *testing.T) {
 	})
 }
 
-func TestReloadDisarmsOnlyAWatchdogThatChanges(t *testing.T) {
-	for edit, disarmed := range map[string]bool{"hopfudge 2": false, "": true} {
+func TestReloadLeavesTheWatchdogToTheNextIncarnation(t *testing.T) {
+	installed := executable
+	t.Cleanup(func() { executable = installed })
+	for _, c := range []struct{ upgraded, otherDevice bool }{{false, false}, {true, false}, {false, true}, {true, true}} {
 		hub, ext := mediatest.NewHub(1), "no_quorum stop\nwitness "+silentWitness(t)+"\n"
 		a, b := newTestNode(t, hub, "node1"), newTestNode(t, hub, "node2")
 		a.peer, b.peer = b, a
 		line := "watchdog " + a.paths.Conf + "/watchdog\n"
 		a.write("watchdog", "", 0o600)
+		a.write("upgraded", "#!/bin/sh\n", 0o700)
 		a.rewrite("ha.cf", func(s string) string { return s + line })
 		a.write("haext.cf", ext, 0o644)
 		b.write("haext.cf", ext, 0o644)
+		if executable = installed; c.upgraded {
+			executable = func() string { return a.paths.Conf + "/upgraded" }
+		}
 		a.boot(options{})
 		b.boot(options{})
 		a.until("a stable cluster", func() bool { return a.view().Stable })
 		a.rewrite("ha.cf", func(s string) string {
-			if edit == "" {
+			if c.otherDevice {
 				return strings.Replace(s, line, "watchdog /dev/null\n", 1)
 			}
-			return s + edit + "\n"
+			return s + "hopfudge 2\n"
 		})
-		a.hangup()
+		old := a.d
+		if err := old.reloadNow(); (err != nil) != (c.upgraded && c.otherDevice) {
+			t.Fatalf("%+v: the reload returns %v", c, err)
+		} else if err != nil {
+			continue
+		}
 		a.end()
-		if got := strings.Contains(a.log(), "Successful watchdog 'V' write"); got != disarmed {
-			t.Errorf("after the edit %q, the watchdog was disarmed: %t", edit, got)
+		disarmed := func() bool { return strings.Contains(a.log(), "Successful watchdog 'V' write") }
+		if disarmed() {
+			t.Errorf("%+v: the watchdog was disarmed before the next incarnation ran", c)
+		}
+		if c.otherDevice {
+			a.boot(options{handover: old.handover(state.Held{}, true)})
+			a.until("the old device is disarmed", disarmed)
 		}
 	}
 }

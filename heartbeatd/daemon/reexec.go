@@ -80,6 +80,9 @@ func (d *Daemon) handover(held state.Held, sameProgram bool) *handover {
 	if d.resources != nil {
 		h.Abandoned = d.resources.Runner.Abandoned()
 	}
+	if d.watchdog != nil {
+		h.Watchdogs = d.watchdog.Device().HandedOver()
+	}
 	h.Alerts = d.alerts.Unsent()
 	if h.Config = d.inUse.source.Load(); !sameProgram {
 		h.Config = &configSource{Hostname: h.Config.Hostname}

@@ -30,15 +30,11 @@ type configInUse struct {
 	keys      atomic.Pointer[message.Keys] // for the digests of the compared files, and for connection reports
 	mirrors   func() config.Mirrors        // It returns drbd.conf as it was at the start.
 	files     reload.Tracker
-	reloading sync.Mutex                     // held by the reloader
-	accepted  atomic.Pointer[acceptedReload] // It is nil until a reload has been accepted.
+	reloading sync.Mutex  // held by the reloader
+	accepted  atomic.Bool // A reload has been accepted.
 }
 
-type acceptedReload struct {
-	keepsWatchdog bool // It changes neither the program, nor the watchdog, nor no_quorum stop.
-}
-
-func (c *configInUse) reloadAccepted() bool { return c.accepted.Load() != nil }
+func (c *configInUse) reloadAccepted() bool { return c.accepted.Load() }
 
 // reload reads again what has changed (SIGHUP, heartbeat-config 6): ha.cf, haresources
 // and haext.cf by a restart in place that keeps the resources, authkeys at once. Unlike
@@ -70,13 +66,12 @@ func (d *Daemon) reloadNow() error {
 	if err != nil {
 		return err
 	}
-	if err := d.restartable(); err != nil {
+	if err := cmp.Or(d.restartable(), d.watchdogPassesTo(next)); err != nil {
 		d.log.Errorf("The reload is refused, and heartbeat keeps its current configuration: %v", err)
 		return err
 	}
 	d.inUse.source.Store(source)
-	device := reliedWatchdog(d.conf)
-	d.inUse.accepted.Store(&acceptedReload{keepsWatchdog: device != "" && reliedWatchdog(next) == device && isOwnImage(executable())})
+	d.inUse.accepted.Store(true)
 	d.loop.Call(d.service.Reloading)
 	d.loop.Post(cluster.Reload{})
 	return nil
@@ -129,14 +124,23 @@ func reliedWatchdog(c *config.Config) string {
 	return c.HA.Watchdog
 }
 
+// watchdogPassesTo refuses a reload after which nothing might feed or disarm the device. Each release feeds the device that
+// is configured, but 0.6.0 does not disarm one that it has inherited.
+func (d *Daemon) watchdogPassesTo(next *config.Config) error {
+	if device := reliedWatchdog(d.conf); device != "" && reliedWatchdog(next) != device && !isOwnImage(executable()) {
+		return errors.New("the program has been replaced, and watchdog or no_quorum has changed too; undo that change and reload, and then make it again")
+	}
+	return nil
+}
+
 // releaseWatchdog carries out cluster.DisarmWatchdog, which is one of actions. The peer relies on the reset of a daemon that
-// hangs in a reload too. So the device stays armed if the same program is going to feed it again.
+// hangs in a reload too. So the devices stay armed, and the next incarnation feeds or disarms them.
 func (d *Daemon) releaseWatchdog(actions []cluster.Action) {
 	reloads := slices.ContainsFunc(actions, func(a cluster.Action) bool {
 		_, is := a.(cluster.Reexec)
 		return is
 	})
-	if r := d.inUse.accepted.Load(); reloads && r != nil && r.keepsWatchdog {
+	if reloads && d.inUse.reloadAccepted() && d.watchdog.Device().Relied() {
 		d.watchdog.Device().HandOver()
 	} else {
 		d.watchdog.Device().Disarm()

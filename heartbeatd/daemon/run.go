@@ -223,7 +223,7 @@ func requestReload(p Paths, stderr io.Writer) (reached bool, refusal error) {
 
 // executable is the program to execute again: the one that stands where we were called
 // from, so that an upgrade takes effect, or else ourselves.
-func executable() string {
+var executable = func() string {
 	if exe, err := os.Executable(); err == nil {
 		if st, err := os.Stat(exe); err == nil && st.Mode().IsRegular() && filepath.IsAbs(exe) {
 			return exe

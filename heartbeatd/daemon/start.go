@@ -164,6 +164,9 @@ func (d *Daemon) start(sched rt.Status) error {
 		d.watchdog.Start()
 		d.onExit(exitWatchdog, "watchdog", func() { d.watchdog.Device().Close(d.restartsInPlace()) })
 	}
+	if h := d.opt.handover; h != nil && len(h.Watchdogs) > 0 {
+		d.loop.Go(d.watchdog.Device().Disarmer(h.Watchdogs, d.log))
+	}
 	d.priorities(sched)
 	if err := d.startScripts(); err != nil {
 		return err

@@ -3,6 +3,7 @@ package watchdog
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/internal/hlog"
@@ -30,6 +31,7 @@ type Feeder struct {
 	deadline       deadlineFile
 	ending         bool // The next daemon inherits no deadline.
 	drill          drill
+	handedOver     []string
 }
 
 const (
@@ -147,11 +149,12 @@ func (f *Feeder) Disarm() {
 		return
 	}
 	f.HandOver()
+	f.handedOver = nil
 	offer(f.main.disarm, struct{}{})
 	offer(f.backstop.disarm, struct{}{})
 }
 
-// HandOver takes the place of Disarm if the next incarnation is certain to open the same devices. They stay armed.
+// HandOver takes the place of Disarm in a reload. The devices stay armed.
 func (f *Feeder) HandOver() {
 	if f == nil || f.main == nil {
 		return
@@ -159,6 +162,49 @@ func (f *Feeder) HandOver() {
 	f.EndDrill()
 	f.ending = true
 	f.deadline.write(f.o.Path, 0, f.fixed)
+	f.handedOver = f.armedPaths()
+}
+
+func (f *Feeder) armedPaths() (paths []string) {
+	for _, w := range []*writer{f.main, f.backstop} {
+		if d := w.device(); d.Armed() {
+			paths = append(paths, d.path)
+		}
+	}
+	return paths
+}
+
+// Relied returns Options.Relied.
+func (f *Feeder) Relied() bool { return f != nil && f.o.Relied }
+
+// HandedOver returns the devices that HandOver has left armed.
+func (f *Feeder) HandedOver() []string {
+	if f == nil {
+		return nil
+	}
+	return f.handedOver
+}
+
+// Disarmer returns a function that disarms those of the inherited devices which this Feeder does not feed. Any goroutine
+// may call that function, which waits for the drivers.
+func (f *Feeder) Disarmer(inherited []string, log Logger) func() {
+	if f != nil && f.main == nil {
+		return func() {} // Opening a device would postpone the reset of a node that is cut off.
+	}
+	return func() {
+		var own []string
+		if f != nil {
+			await(openLimit, f.main.ready, f.backstop.ready)
+			own = append(f.armedPaths(), f.o.Path)
+		}
+		for _, path := range inherited {
+			if !slices.Contains(own, path) {
+				d := open(path, log)
+				d.Disarm()
+				d.Leave()
+			}
+		}
+	}
 }
 
 // Close completes a Disarm, and ends the feeding. With restart, the next incarnation continues it.

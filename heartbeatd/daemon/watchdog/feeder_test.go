@@ -243,3 +243,25 @@ func TestCancelledDrillFeedsAtOnce(t *testing.T) {
 		s.wantRunning()
 	})
 }
+
+func TestSuccessorDisarmsWhatItDoesNotFeed(t *testing.T) {
+	eachChip(t, func(_ *testing.T, s *server) {
+		s.start()
+		s.work(second, noDeadline)
+		s.HandOver()
+		inherited := s.HandedOver()
+		s.end(true)
+		s.options.Relied = false // The backstop is no longer fed.
+		s.start()
+		s.Disarmer(inherited, s.options.Log)()
+		s.work(time.Minute, noDeadline)
+		s.wantRunning()
+
+		s.HandOver()
+		inherited = s.HandedOver()
+		s.end(true)
+		s.Disarmer(inherited, s.options.Log)() // No watchdog is configured any more.
+		time.Sleep(time.Minute)
+		s.wantRunning()
+	})
+}
