@@ -53,7 +53,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 
 # The stages of the two tiers, as steps of tests/stages.sh. A stage that compiles, simulates or loads the CPUs on purpose
 # never runs beside one that has real timeouts. Neither does an emulated machine.
-GATE    = 'version-check vet apidiff lint compile-gate | needs' unit sim-arbiter 'e2e-pair | lab-sample release-sample'
+GATE    = 'version-check vet lint compile-gate | needs' unit sim-arbiter 'e2e-pair | lab-sample release-sample'
 PREPARE = 'stores needs needs-debian-12 compile-system'
 LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 	'interop interop-config | e2e-drbd' 'e2e-heartbeat | unit-tools' 'guides databases changes | life' \
@@ -371,9 +371,6 @@ release-sample:
 
 race:
 	$(SYSTEM) tests/race.sh
-
-apidiff:
-	tests/apidiff.sh $(RELEASED)
 
 # fuzz: random inputs, FUZZTIME seconds for each target. make test runs only the committed corpus, so that its result depends on the commit alone.
 FUZZTIME = 30

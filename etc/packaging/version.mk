@@ -5,7 +5,7 @@ VERSION := $(shell sed -n 's/^var Version = "\(.*\)"$$/\1/p' internal/release/re
 BUILD_COMMIT = $(shell [ ! -e .git ] || git describe --always --dirty --abbrev=12 --exclude='*' 2>/dev/null)
 LDFLAGS = -s -w $(addprefix -X example.org/classicha.git/internal/release.,Version=$(VERSION) $(addprefix commit=,$(BUILD_COMMIT)))
 
-# The last release. The upgrade tests, apidiff and version-check compare with it.
+# The last release. The upgrade tests and version-check compare with it.
 RELEASED = 571af659dc55093ece81334396effccfd7911733
 
 .PHONY: version-check

@@ -149,21 +149,6 @@ func (s *Server) DeliverAs(class uint32, m *message.Message) {
 	}
 }
 
-// Wants tells whether any client asked for a class of messages, so that the
-// daemon can spare making them.
-//
-// Deprecated: heartbeatd does not use this method. It remains for compatibility.
-func (s *Server) Wants(class uint32) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range s.clients {
-		if c.wants(class) {
-			return true
-		}
-	}
-	return false
-}
-
 // Online tells whether a client of that name is signed on.
 func (s *Server) Online(name string) bool {
 	s.mu.Lock()

@@ -204,15 +204,10 @@ func TestDeliver(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	// Other classes only for who asked; and who asked for those alone does not get the rest.
-	if w.s.Wants(FilterNoChange) {
-		t.Error("somebody wants unchanged statuses")
-	}
+	w.s.DeliverAs(FilterNoChange, message.New("t", "status", "same", "0"))
 	if os.Geteuid() == 0 {
 		foo.request("foo", "setfilter", "fmask", "2")
 		foo.next()
-		if !w.s.Wants(FilterNoChange) {
-			t.Error("foo wants unchanged statuses")
-		}
 		w.s.Deliver(status)
 		w.s.DeliverAs(FilterNoChange, message.New("t", "status", "same", "1"))
 		if got, want := foo.next(), "t=status | same=1"; got != want {

@@ -2,7 +2,7 @@
 //
 // It is pure. Node.Step takes one event and the time, and returns actions. The daemon and the simulations carry them out.
 //
-// This package has the released types, the View, and the sequences: what happens in which order when a packet arrives, a job
+// This package has the exported types, the View, and the sequences: what happens in which order when a packet arrives, a job
 // ends or the daemon stops. State and rules are in three layers under internal/, which cannot see Node:
 //
 //	state/     what this node knows: nodes, groups, reports, votes, mirrors

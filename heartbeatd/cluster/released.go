@@ -14,8 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 )
 
-// This file converts between the released types of this package and their counterparts under internal/. They cannot be
-// aliases, because "make apidiff" counts a type that has moved to another package as changed.
+// This file converts between the types of this package and their counterparts under internal/.
 
 func importTrouble(x Trouble) model.Trouble               { return model.Trouble(x) }
 func exportTrouble(x model.Trouble) Trouble               { return Trouble(x) }

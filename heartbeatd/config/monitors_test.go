@@ -51,7 +51,7 @@ monitor IPaddr within=2h timeout=1500ms
 	if len(c.Ext.Monitors) != 6 {
 		t.Fatalf("%d lines were read, want all but the one with the mistake", len(c.Ext.Monitors))
 	}
-	c, found = monitors(t, strings.Replace(c.Ext.Format(), "monitor mysql", "monitor all interval=1m within=1d\nmonitor mysql", 1), monitorHares)
+	c, found = monitors(t, strings.Replace(formatExt(c.Ext), "monitor mysql", "monitor all interval=1m within=1d\nmonitor mysql", 1), monitorHares)
 	if len(found) > 0 {
 		t.Errorf("%q", sentences(found))
 	}

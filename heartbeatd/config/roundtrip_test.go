@@ -5,8 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"net/netip"
+
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -76,10 +77,10 @@ var ascii = func() string {
 
 func sameExt(t reporter, data []byte) {
 	one, _ := config.ParseExt("haext.cf", data)
-	two, found := config.ParseExt("haext.cf", []byte(one.Format()))
+	two, found := config.ParseExt("haext.cf", []byte(formatExt(one)))
 	// A name in other letters than those of ASCII stays one, and is warned about again.
-	if d := diff(one, two); d != "" || found.Refused() || len(found) > 0 && strings.Trim(one.Format(), ascii) == "" {
-		t.Fatalf("printed and read again it differs:\n%q\nprinted:\n%s\n%v\n%s", data, one.Format(), found, d)
+	if d := diff(one, two); d != "" || found.Refused() || len(found) > 0 && strings.Trim(formatExt(one), ascii) == "" {
+		t.Fatalf("printed and read again it differs:\n%q\nprinted:\n%s\n%v\n%s", data, formatExt(one), found, d)
 	}
 }
 
@@ -167,3 +168,5 @@ func FuzzExt(f *testing.F) {
 	f.Add([]byte("monitor all\nmonitor apache2 interval = 10s http://127.0.0.1/x?a=b fall 2\nmonitor x /bin/sh -c 'a \"b\" | c' \"d'e\" ''\n"))
 	f.Fuzz(func(t *testing.T, data []byte) { sameExt(t, data) })
 }
+
+func formatExt(e *config.Ext) string { return (&config.HA{Statements: e.Statements}).Format() }

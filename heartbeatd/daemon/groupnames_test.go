@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/internal/status/overview/page"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
@@ -47,9 +49,9 @@ func TestGroupNames(t *testing.T) {
 	if g := v.Groups[0]; g.Key != "Rsc::a" || g.Name != "db" || v.Checks[0].Group != "Rsc::a" || len(v.Drift) > 0 {
 		t.Errorf("groups %+v, checks %+v, drift %+v", v.Groups, v.Checks, v.Drift)
 	}
-	page, _ := hbmonview.Page(v, hbmonview.PageOptions{})
+	html, _ := page.HTML(overview.Of(v), nil, page.Options{})
 	for text, want := range map[string]string{
-		string(page): "<span>db</span>",
+		string(html): "<span>db</span>",
 		hbmonview.Classic(v, hbmonview.ClassicOptions{}):           "Resource Group: db\n",
 		string(metrics.Text(v, func(string) string { return "" })): `heartbeat_group_info{group="Rsc::a",name="db",preferred_node="node1"} 1`,
 	} {

@@ -132,17 +132,3 @@ func (ks *Keys) verify(sig, data []byte, orCurrent bool) verdict {
 	v.reason = BadAuth
 	return v
 }
-
-// InnerAuth checks the auth field of a message, whatever form it came in: it
-// signs the text form of all other fields (heartbeat-wire 6). For netstring
-// frames the result is information only, the trailer decides.
-//
-// Deprecated: heartbeatd does not use this method. It remains for compatibility.
-func (m *Message) InnerAuth(keys *Keys) (present, valid bool) {
-	i := m.find("auth", String)
-	if i < 0 {
-		return false, false
-	}
-	v := keys.verify(m.Fields[i].Value, m.appendTextBody(nil, true, 0), false)
-	return true, v.reason == 0
-}

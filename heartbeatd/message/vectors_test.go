@@ -190,8 +190,9 @@ func checkSignatures(t *testing.T, v vector, keys *Keys) {
 		return
 	}
 	if v.InnerAuthValid != nil {
-		if present, valid := m.InnerAuth(keys); !present || valid != *v.InnerAuthValid {
-			t.Errorf("inner auth present %v valid %v, want true %v", present, valid, *v.InnerAuthValid)
+		auth := m.Fields[m.find("auth", String)].Value
+		if valid := keys.verify(auth, m.appendTextBody(nil, true, 0), false).reason == 0; valid != *v.InnerAuthValid {
+			t.Errorf("inner auth valid %v, want %v", valid, *v.InnerAuthValid)
 		}
 	}
 	if v.Format != "netstring" {

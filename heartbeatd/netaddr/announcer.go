@@ -123,18 +123,6 @@ func (a *Announcer) Arrived(ip netip.Addr, on *net.Interface) {
 	})
 }
 
-// Again begins the schedule of all known addresses anew: after an episode in
-// which the other node may have announced them too.
-//
-// Deprecated: heartbeatd does not use this method. It remains for compatibility.
-func (a *Announcer) Again() {
-	a.ask(func(s *schedule) {
-		for _, e := range s.entries {
-			s.begin(e.ip, time.Now())
-		}
-	})
-}
-
 // Remove forgets addresses.
 func (a *Announcer) Remove(ips ...netip.Addr) {
 	ips = slices.Clone(ips)

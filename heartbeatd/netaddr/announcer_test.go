@@ -86,7 +86,7 @@ func TestAnnouncerSchedule(t *testing.T) {
 		time.Sleep(25 * time.Second)
 		w.expect(t, "1s 10.0.0.1", "11s 10.0.0.1", "21s 10.0.0.1")
 
-		a.Again() // both sides may have been active: all from the beginning
+		a.Add(ip("10.0.0.1")) // both sides may have been active: all from the beginning
 		time.Sleep(2 * time.Second)
 		w.expect(t, "25s 10.0.0.1", "26s 10.0.0.1")
 
@@ -110,8 +110,8 @@ func TestAnnouncerForgetsAddressesThatAreGone(t *testing.T) {
 		time.Sleep(time.Second)
 		w.expect(t, "1s 10.0.0.2")
 		w.hold(ip("10.0.0.1"), ip("10.0.0.2")) // back, but not by us: it must be added again
-		a.Again()
-		w.expect(t, "1.5s 10.0.0.2")
+		time.Sleep(10 * time.Second)
+		w.expect(t, "11s 10.0.0.2")
 	})
 }
 

@@ -94,11 +94,3 @@ func (f File) ownSlots(other File) []string {
 			samefiles.Portable(f.Name, a, slot, f.Devices, other.Devices) && samefiles.Portable(f.Name, b, slot, other.Devices, f.Devices)
 	})
 }
-
-// KeepUcast is the ha.cf for the other node: the one here, with the ucast lines that it has.
-func KeepUcast(here, there []byte) []byte {
-	if !slices.Contains(samefiles.OwnSlots(config.HACfName, string(here), string(there)), samefiles.Ucast) {
-		return here
-	}
-	return []byte(samefiles.WithSlots(config.HACfName, string(here), string(there), []string{samefiles.Ucast}))
-}

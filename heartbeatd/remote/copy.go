@@ -50,18 +50,12 @@ func (r *Refusal) Error() string { return r.Why }
 // ErrIncomplete means that a copy has failed and that not all of its changes could be taken back.
 var ErrIncomplete = errors.New("some files could not be restored")
 
-// Copy brings the files that differ to host, whose files were old when they were compared. All of them are written and
-// checked there before the first old one gives way, and if one of them cannot be replaced, the others come back.
-//
-// Deprecated: Use [Shell.CopyAll] with a nil plan.
-func (s *Shell) Copy(ctx context.Context, host, dir string, here, old Set, differ []Difference) (Copied, error) {
-	return s.CopyAll(ctx, host, dir, here, old, differ, nil)
-}
-
 // patiencePerFile is added to Patience for each change of a Plan.
 const patiencePerFile = 200 * time.Millisecond
 
-// CopyAll is Copy, and carries out plan in the same transaction. plan may be nil.
+// CopyAll brings the files that differ to host, whose files were old when they were compared. All of them are written and
+// checked there before the first old one gives way, and if one of them cannot be replaced, the others come back.
+// It carries out plan, which may be nil, in the same transaction.
 func (s *Shell) CopyAll(ctx context.Context, host, dir string, here, old Set, differ []Difference, plan *Plan) (Copied, error) {
 	return s.Update(ctx, host, Update{Dir: dir, Files: here, Old: old, Differ: differ, Plan: plan, Again: "run ha_propagate again"})
 }

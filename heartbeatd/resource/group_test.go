@@ -181,13 +181,10 @@ func TestStatGroup(t *testing.T) {
 	}
 }
 
-func TestTakeDeadLines(t *testing.T) {
+func TestMachDownLines(t *testing.T) {
 	e := newEnv(t, Options{})
-	e.script("LabRsc", labScript)
-	e.r.TakeDead(t.Context(), "node2", []Group{group("node2", "LabRsc::b")}, true, GroupOptions{})
-	e.wantLog("mach_down info: Taking over resource group LabRsc::b",
-		"ResourceManager info: Acquiring resource group: node2 LabRsc::b",
-		"ResourceManager info: Running /etc/ha.d//resource.d/LabRsc b start",
+	e.r.MachDownDone("node2", true)
+	e.wantLog(
 		"mach_down info: /usr/share/heartbeat/mach_down: nice_failback: foreign resources acquired",
 		"mach_down info: mach_down takeover complete for node node2.")
 }

@@ -59,9 +59,6 @@ func (a *Answers) ext() *config.Ext {
 
 func seconds(d time.Duration) int { return int((d + time.Second - 1) / time.Second) }
 
-// StopSeconds returns the stop time of no_quorum. It leaves the scripts 15 s, and one more pause that deadtime tolerates.
-func StopSeconds(deadtime time.Duration) int { return design.StopSeconds(deadtime) }
-
 // agent is the time that a fast BMC needs for a status call, or for a node that is already off.
 const agent = time.Second
 

@@ -101,12 +101,6 @@ func (s sightings) ahead(ref sightings) (best time.Duration, ok bool) {
 	return best, ok
 }
 
-// Ahead is how much the clock of node was ahead of that of ref. ok is false unless the logs show that clearly.
-func Ahead(records []Record, ref, node string) (d time.Duration, ok bool) {
-	all := sightingsByNode(records)
-	return all[node].ahead(all[ref])
-}
-
 // Align sets the records of all nodes to the clock of ref, and sorts them. It returns by how much others were ahead, where that
 // can be seen.
 func Align(records []Record, ref string) map[string]time.Duration {

@@ -125,7 +125,7 @@ func TestDefaultsAsRealDaemon(t *testing.T) {
 			t.Fatal(err)
 		}
 		var ours bytes.Buffer
-		HBDefaults(len(opts) == 2, &ours)
+		config.PrintDefaults(&ours, len(opts) == 2)
 		cut := func(text string) []string {
 			var lines []string
 			for _, l := range strings.Split(text, "\n") {

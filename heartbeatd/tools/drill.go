@@ -85,12 +85,7 @@ type drill struct {
 	moving cluster.GroupView // This is the group as it was before the switchover. Its label may not be unique.
 }
 
-// HbDrill is hb_drill. args is without the program's name. It returns the exit code.
-func HbDrill(args []string, stdout, stderr io.Writer) int {
-	return HbDrillAt(args, CheckPlaces{Conf: config.HADir, State: config.StateDir, Run: config.RunDir}, stdout, stderr)
-}
-
-// HbDrillAt is HbDrill for the daemon that uses these directories.
+// HbDrillAt is hb_drill for the daemon that uses these directories. args is without the program's name. It returns the exit code.
 func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int {
 	d := &drill{socket: places.Run + "/ctl", wait: time.Minute, stdout: stdout, stderr: stderr}
 	var yes, back, standby bool

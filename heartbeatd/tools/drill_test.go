@@ -54,12 +54,12 @@ func TestDrillLooksFirst(t *testing.T) {
 		c.change(&v)
 		view.Store(&v)
 		var out bytes.Buffer
-		if code := HbDrill(append([]string{"--socket=" + path}, strings.Fields(c.args)...), &out, &out); code != c.code || out.String() != c.want {
+		if code := HbDrillAt(append([]string{"--socket=" + path}, strings.Fields(c.args)...), CheckPlaces{}, &out, &out); code != c.code || out.String() != c.want {
 			t.Errorf("hb_drill %s: exit code %d, want %d\n%s\nwant\n%s", c.args, code, c.code, out.String(), c.want)
 		}
 	}
 	for _, args := range [][]string{{"--url=ftp://x"}, {"--tcp=10.0.0.1"}, {"--tcp=a:1", "--url=http://a/"}, {"--tcp=0"}, {"--tcp=80", "--tcp=81"}, {"--wait=soon"}, {"a", "b"}, {"-x"}} {
-		if code := HbDrill(args, new(bytes.Buffer), new(bytes.Buffer)); code != 2 {
+		if code := HbDrillAt(args, CheckPlaces{}, new(bytes.Buffer), new(bytes.Buffer)); code != 2 {
 			t.Errorf("hb_drill %q: exit code %d, want 2", args, code)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/internal/status/overview/local"
+	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/screen"
@@ -184,7 +185,7 @@ func hbmonOnce(o hbmonOptions, colour bool, out *os.File, stdout, stderr io.Writ
 		// Not cut: a pipe may go to grep, and a terminal can wrap a long word.
 		text = screen.Encode(hbmonview.Render(v, hbmonview.Options{Width: width, Counters: o.counters, Zone: time.Local}), 0, colour)
 	} else {
-		text = hbmonview.Classic(v, hbmonview.ClassicOptions{Colour: colour, Zone: time.Local, Agent: AgentOf})
+		text = hbmonview.Classic(v, hbmonview.ClassicOptions{Colour: colour, Zone: time.Local, Agent: resource.AgentOf})
 	}
 	text += screen.Encode(restartLines(pendingRestarts(localDaemons(o.socket)), v, width), 0, colour)
 	if _, err := io.WriteString(stdout, text); err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/metrics"
+	"example.org/classicha.git/heartbeatd/resource"
 )
 
 // hbmonMetrics prints what the page for Prometheus has, for the textfile collector of node_exporter. That heartbeat does not
@@ -19,7 +20,7 @@ func hbmonMetrics(o hbmonOptions, stdout, stderr io.Writer) int {
 		}
 		return hbmonFail(o, err, stderr)
 	}
-	if _, err := io.WriteString(stdout, metrics.Text(v, AgentOf)); err != nil {
+	if _, err := io.WriteString(stdout, metrics.Text(v, resource.AgentOf)); err != nil {
 		return hbmonNotRunning
 	}
 	return hbmonFine

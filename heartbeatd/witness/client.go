@@ -40,11 +40,6 @@ type Client struct {
 // firstLookup is how often a question that could not be sent looks whether the witness's name has been resolved.
 const firstLookup = 20 * time.Millisecond
 
-// NewClient is Dial for a caller that needs only the holder of each answer.
-func NewClient(addr, cluster, node string, run uint64, keys *message.Keys, said func(id uint64, holder string)) (*Client, error) {
-	return Dial(addr, cluster, node, run, keys, func(id uint64, a quorum.Answer) { said(id, a.Holder) })
-}
-
 // Dial makes a client for a node, whose run is a number that grows. addr is HOST:PORT. said is called with each answer.
 func Dial(addr, cluster, node string, run uint64, keys *message.Keys, said func(id uint64, a quorum.Answer)) (*Client, error) {
 	host, service, err := net.SplitHostPort(addr)
@@ -204,12 +199,6 @@ func DiskProblem(c *config.Config) string {
 	}
 	a, _ := look(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, c.Ext.Encrypt, 3*time.Second)
 	return a.Disk
-}
-
-// Answers asks once whether a witness is there.
-func Answers(addr, cluster, node string, keys *message.Keys, limit time.Duration) bool {
-	_, answered := look(addr, cluster, node, keys, seal.No, limit)
-	return answered
 }
 
 func look(addr, cluster, node string, keys *message.Keys, mode seal.Mode, limit time.Duration) (a quorum.Answer, answered bool) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/hlog"
@@ -57,10 +58,15 @@ func (l *lab) cluster(name, secret string) {
 	}
 }
 
+func (l *lab) answers(cluster, node string, keys *message.Keys, limit time.Duration) bool {
+	_, answered := look(l.addr, cluster, node, keys, seal.No, limit)
+	return answered
+}
+
 // node asks until it has an answer.
 func (l *lab) node(cluster, name, secret string, run uint64) func(do quorum.Op) string {
 	said := make(chan string, 10)
-	c, err := NewClient(l.addr, cluster, name, run, keysOf(secret), func(_ uint64, holder string) { said <- holder })
+	c, err := Dial(l.addr, cluster, name, run, keysOf(secret), func(_ uint64, a quorum.Answer) { said <- a.Holder })
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -112,10 +118,10 @@ func TestBatonOfTwoClusters(t *testing.T) {
 	a = l.node("web", "serv-a", "one", 8)
 	want("after a restart of the witness", a(quorum.Look), "serv-a")
 	want("serv-a gives it back", a(quorum.Free), "")
-	if Answers(l.addr, "web", "serv-c", keysOf("guess"), 300*time.Millisecond) || Answers(l.addr, "mail", "serv-c", keysOf("one"), 300*time.Millisecond) {
+	if l.answers("web", "serv-c", keysOf("guess"), 300*time.Millisecond) || l.answers("mail", "serv-c", keysOf("one"), 300*time.Millisecond) {
 		t.Error("it answers who does not know the secret, or a cluster that it does not know")
 	}
-	if !Answers(l.addr, "web", "serv-a", keysOf("one"), 30*time.Second) {
+	if !l.answers("web", "serv-a", keysOf("one"), 30*time.Second) {
 		t.Error("it does not answer hb_check")
 	}
 	l.stop()

@@ -3,7 +3,6 @@
 package notify
 
 import (
-	"strconv"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -38,13 +37,6 @@ func (m *Manager) Reloading() { send(daemon.SdNotifyReloading) }
 // Stopping says that a graceful stop has begun.
 func (m *Manager) Stopping() { send(daemon.SdNotifyStopping) }
 
-// Extend asks for d more time to start or stop: resource scripts may be slow.
-//
-// Deprecated: heartbeatd does not use this method. It remains for compatibility.
-func (m *Manager) Extend(d time.Duration) {
-	send("EXTEND_TIMEOUT_USEC=" + strconv.FormatInt(d.Microseconds(), 10))
-}
-
 // Alive feeds the service manager's watchdog (WatchdogSec=) at half of its
 // interval; call it whenever the loop goes round.
 func (m *Manager) Alive(now time.Time) {
@@ -58,17 +50,6 @@ func (m *Manager) Alive(now time.Time) {
 		m.next = now.Add(m.every)
 		send(daemon.SdNotifyWatchdog)
 	}
-}
-
-// WatchdogInterval is how often Alive must be called at least; 0: never.
-//
-// Deprecated: heartbeatd does not use this method. It remains for compatibility.
-func (m *Manager) WatchdogInterval() time.Duration {
-	if !m.known {
-		m.Alive(time.Time{})
-		m.next = time.Time{}
-	}
-	return m.every
 }
 
 func send(state string) bool { return sdnotify.FromEnv().Send(state) }

@@ -36,17 +36,12 @@ func TestMessages(t *testing.T) {
 	expect("STATUS=node1 active holds local")
 	m.Status("\x1b[2Jbad \xff")
 	expect("STATUS=bad \ufffd") // systemd drops a message that is not UTF-8
-	m.Extend(1500 * time.Millisecond)
-	expect("EXTEND_TIMEOUT_USEC=1500000")
 	now := time.Unix(1000, 0)
 	for i := range 21 { // 2 s in steps of 0.1 s: at 0, 1 and 2 s
 		m.Alive(now.Add(time.Duration(i) * 100 * time.Millisecond))
 	}
 	for range 3 {
 		expect("WATCHDOG=1")
-	}
-	if m.WatchdogInterval() != time.Second {
-		t.Errorf("interval %v, want half of 2 s", m.WatchdogInterval())
 	}
 	m.Reloading()
 	expect("RELOADING=1")
@@ -61,7 +56,7 @@ func TestWithoutServiceManager(t *testing.T) {
 	m.Ready()
 	m.Status("x")
 	m.Alive(time.Unix(1, 0))
-	if m.WatchdogInterval() != 0 {
-		t.Errorf("interval %v without a service manager", m.WatchdogInterval())
+	if m.every != 0 {
+		t.Errorf("interval %v without a service manager", m.every)
 	}
 }

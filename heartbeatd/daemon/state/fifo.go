@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"sync/atomic"
 	"syscall"
 )
 
@@ -53,9 +52,8 @@ func MakeFIFO(path string) (made bool, err error) {
 // one goroutine calling recv. Frames are unsigned text; recv owns the slice,
 // which has the marker lines too.
 type FIFO struct {
-	f       *os.File
-	done    chan struct{}
-	dropped atomic.Int64
+	f    *os.File
+	done chan struct{}
 }
 
 // OpenFIFO opens the FIFO and starts reading. It is opened for writing too, so
@@ -74,12 +72,6 @@ func OpenFIFO(path string, recv func(frame []byte)) (*FIFO, error) {
 	return r, nil
 }
 
-// Dropped counts lines that were too long or outside of a frame, and frames
-// that were too long or began again before their end.
-//
-// Deprecated: heartbeatd does not use this method. It remains for compatibility.
-func (r *FIFO) Dropped() int64 { return r.dropped.Load() }
-
 // Close ends the goroutine; recv is not called after it returns.
 func (r *FIFO) Close() error {
 	err := r.f.Close() // releases the read: the descriptor is in non-blocking mode
@@ -94,7 +86,6 @@ func (r *FIFO) run(recv func([]byte)) {
 	for {
 		n, err := r.f.Read(buf)
 		s.push(buf[:n], recv)
-		r.dropped.Add(s.takeDropped())
 		if err != nil && !errors.Is(err, syscall.EINTR) {
 			return // closed; a FIFO with a writer has no other end
 		}
@@ -109,13 +100,6 @@ type fifoSplitter struct {
 	frame   []byte // the unfinished frame with its first marker
 	inFrame bool
 	bad     bool // the unfinished frame is dropped
-	dropped int64
-}
-
-func (s *fifoSplitter) takeDropped() int64 {
-	n := s.dropped
-	s.dropped = 0
-	return n
 }
 
 func (s *fifoSplitter) push(b []byte, recv func([]byte)) {
@@ -141,17 +125,10 @@ func (s *fifoSplitter) endLine(recv func([]byte)) {
 	switch {
 	case s.tooLong:
 		s.bad = true
-		s.dropped++
 	case string(s.line) == ">>>":
-		if s.inFrame {
-			s.dropped++
-		}
 		s.frame = append([]byte(nil), ">>>\n"...)
 		s.inFrame, s.bad = true, false
 	case !s.inFrame:
-		if len(s.line) > 0 {
-			s.dropped++
-		}
 	case string(s.line) == "<<<":
 		frame, bad := append(s.frame, "<<<\n"...), s.bad
 		s.frame, s.inFrame, s.bad = nil, false, false
@@ -159,9 +136,6 @@ func (s *fifoSplitter) endLine(recv func([]byte)) {
 			recv(frame)
 		}
 	case len(s.frame)+len(s.line)+len("\n<<<\n") > maxFIFOFrame:
-		if !s.bad {
-			s.dropped++
-		}
 		s.bad = true
 	case !s.bad:
 		s.frame = append(append(s.frame, s.line...), '\n')

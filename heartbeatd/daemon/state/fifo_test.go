@@ -77,9 +77,6 @@ func TestFIFOReadsWriters(t *testing.T) {
 	fits := ">>>\nx=" + strings.Repeat("y", maxFIFOLine-2) + "\n<<<\n"
 	write(long + fits)
 	expect(fits)
-	if r.Dropped() == 0 {
-		t.Error("nothing was counted as dropped")
-	}
 	if err := r.Close(); err != nil {
 		t.Error(err)
 	}
@@ -120,7 +117,7 @@ func TestSplitterIsBounded(t *testing.T) {
 		}
 	}
 	s.push([]byte("<<<\n"), func([]byte) { n++ })
-	if n != 0 || s.takeDropped() != 1 {
+	if n != 0 {
 		t.Errorf("an endless frame was handed on %d times", n)
 	}
 	s.push(bytes.Repeat([]byte("x"), 1<<20), nil)

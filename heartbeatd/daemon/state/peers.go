@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"example.org/classicha.git/internal/writer"
 )
 
 // maxPeersFile bounds what is read of hb_peers.
@@ -36,11 +34,6 @@ func ParsePeers(data []byte) map[string]uint64 {
 		}
 	}
 	return known
-}
-
-// WritePeers replaces the file durably.
-func WritePeers(path string, known map[string]uint64) error {
-	return writer.Write(SmallFile(path), FormatPeers(known))
 }
 
 // FormatPeers returns the content of the file.

@@ -13,7 +13,7 @@ func TestPeersRoundTrip(t *testing.T) {
 		t.Errorf("a missing file holds %v", got)
 	}
 	want := map[string]uint64{"node2": 1795220914, "node3": 7}
-	if err := WritePeers(path, want); err != nil {
+	if err := os.WriteFile(path, FormatPeers(want), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if got := ReadPeers(path); !maps.Equal(got, want) {

@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/internal/status/overview/page"
 
 	"golang.org/x/net/html"
 )
@@ -19,7 +22,7 @@ func TestPage(t *testing.T) {
 	hostile.Node = hostile.Nodes[1].Name
 	for name, v := range map[string]cluster.View{"healthy": healthy(), "failure": afterFailure(), "transition": transition(), "starting": starting(), "hostile": hostile} {
 		t.Run(name, func(t *testing.T) {
-			text, err := Page(v, PageOptions{})
+			text, err := page.HTML(overview.Of(v), nil, page.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -43,7 +46,8 @@ func TestPage(t *testing.T) {
 			}
 		})
 	}
-	text, err := PageWithout("heartbeat is not running on this machine", now, PageOptions{})
+	stopped := overview.Problem{Severity: health.Critical, Public: "heartbeat is not running on this machine"}
+	text, err := page.HTML(overview.Unknown("", now, stopped), nil, page.Options{})
 	if words := pageWords(t, string(text)); err != nil || !strings.Contains(words, "heartbeat is not running") || strings.Contains(words, "every") {
 		t.Errorf("%v\n%s", err, words)
 	}

@@ -66,8 +66,7 @@ Repeat the command, or go back to the original data with "hb remove SERVICE".`,
 		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
 		{Name: "resume", Help: "only finish an addition that was interrupted"},
 	},
-	Synonyms: map[string]string{"--f": "--from", "--s": "--sync"},
-	Run:      func(ctx context.Context, c *call) error { return c.add(ctx) },
+	Run: func(ctx context.Context, c *call) error { return c.add(ctx) },
 }
 
 // additionRecord is the name under which an addition is stored.
