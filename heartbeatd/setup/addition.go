@@ -31,7 +31,7 @@ func (a *Answers) Addition(conf *config.Config) []File {
 	var ha text
 	for _, c := range difference.Changes {
 		switch {
-		case c.Have != "", design.FirstRelease(c.Name) != "": // Only the caller knows the releases of the nodes.
+		case c.Have != "":
 		case c.File == config.HACfName:
 			ha.line("%s", c.Line())
 		case c.File == config.ExtName:

@@ -31,7 +31,7 @@ func (s switchover) takeoverFromOff(args []string, stderr io.Writer) int {
 	if err := s.acceptLoss(loss, "start "+node+" or reconnect it", stderr); err != nil {
 		return fail(stderr, s.verb(), err)
 	}
-	if s.force && loss.Text != "" { // A daemon of 0.2.0 reports no loss, and does not know the word.
+	if s.force && loss.Text != "" {
 		request = []string{node, "force"}
 	}
 	if err := ctl.Do(context.Background(), s.socket, nil, "off", request...); err != nil {
@@ -51,7 +51,7 @@ func (s switchover) takeoverFromOff(args []string, stderr io.Writer) int {
 func (s switchover) view() (cluster.View, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	_ = ctl.Do(ctx, s.socket, nil, "refresh") // A resync may just have ended. An older daemon lacks this request.
+	_ = ctl.Do(ctx, s.socket, nil, "refresh") // A resync may just have ended.
 	ctx, cancel = context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	return ctl.View(ctx, s.socket)

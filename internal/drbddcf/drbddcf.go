@@ -80,15 +80,8 @@ func MovesState(key string) bool {
 	return slices.Contains([]string{"socket", "run-dir", "proc-file", "dev-dir"}, key)
 }
 
-// OldCheck replaces the option --check for a drbdd before 0.3.0. That reads its file, and then refuses this setting.
-const OldCheck = "--check="
-
-// Refusal returns why drbdd has refused a file, given the output of a failed run with --check or OldCheck. It returns ""
-// if the file is in order.
+// Refusal returns why drbdd has refused a file, given the output of a failed run with --check.
 func Refusal(output string) string {
 	output = strings.TrimSpace(output)
-	if strings.Contains(output, `drbdd: unknown setting "check"`) {
-		return ""
-	}
 	return strings.TrimPrefix(output[strings.LastIndex(output, "\ndrbdd: ")+1:], "drbdd: ") // Warnings precede it.
 }

@@ -49,13 +49,7 @@ func refusalOf(ctx context.Context, file, node string) (f config.Finding, refuse
 	if _, err := os.Stat(file); err != nil {
 		return f, false
 	}
-	var out []byte
-	for _, option := range []string{"--check", drbddcf.OldCheck} {
-		cmd := exec.CommandContext(ctx, program, "-f", file, option)
-		if out, err = cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 2 { // That is an unknown option.
-			break
-		}
-	}
+	out, err := exec.CommandContext(ctx, program, "-f", file, "--check").CombinedOutput()
 	why := drbddcf.Refusal(string(out))
 	if err == nil || why == "" || os.Geteuid() != 0 && strings.Contains(why, "permission denied") {
 		return f, false

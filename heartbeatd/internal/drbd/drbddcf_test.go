@@ -16,14 +16,12 @@ func putFile(t *testing.T, name, text string) {
 	}
 }
 
-// The stand-in answers as drbdd 0.2.0 does, which lacks --check.
 func TestDrbddIsAskedAboutItsFile(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, drbddcf.Name)
 	putFile(t, dir+"/drbdd", `#!/bin/sh
-[ "$3" != --check ] || exit 2
-if grep -q 6s "$2"; then echo "drbdd: $2:2:1: no number; write 6"; else echo 'drbdd: unknown setting "check"; the settings are poll'; fi
-exit 1
+[ "$3" = --check ] || exit 2
+if grep -q 6s "$2"; then echo "drbdd: $2:2:1: no number; write 6"; exit 1; fi
 `)
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 	for text, want := range map[string]bool{"evict-after 6\n": false, "\nevict-after 6s\n": true} {

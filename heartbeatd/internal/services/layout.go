@@ -11,8 +11,7 @@ import (
 // GuardName is the drop-in that keeps a unit from starting while the mirror is not mounted.
 const GuardName = "hb_init.conf"
 
-// Helper is the program that examines, prepares and checks a service, as the packages install it. A node with an older
-// release lacks this link, so it reports the health as unknown instead of restarting the service.
+// Helper is the program that examines, prepares and checks a service, as the packages install it.
 const Helper = "/usr/libexec/heartbeat/hb_service"
 
 // Layout is what a cluster needs to know to run a service as it is set up on one node.
@@ -41,9 +40,6 @@ func StockLayout(resource string) Layout {
 	}
 	return Layout{Data: slices.Clone(s.Data), Config: slices.Clone(s.Config), Monitor: s.MonitorOf(resource)}
 }
-
-// NeedsRelease2 reports whether the monitor has an option or a program that came with version 0.2.0.
-func (l Layout) NeedsRelease2() bool { return strings.Contains(l.Monitor, " kill=") }
 
 // IsTrigger reports whether a resource is a unit that starts a service: a socket, a timer or a path unit.
 func IsTrigger(resource string) bool {

@@ -48,8 +48,6 @@ type Service struct {
 	// Monitor is the options and the check of a monitor line that is run in addition to the status.
 	// It must pass with any working configuration. The check of Helper gets the resource as its argument.
 	Monitor string
-	// CheckSince is the first release whose Helper has the check, if that is recent.
-	CheckSince string
 	// FormerCheck is the check that older releases wrote.
 	FormerCheck string
 	// Instances is set if the unit may be an umbrella for independent servers. Helper checks each, and judges its recovery.
@@ -159,7 +157,7 @@ var table = []Service{
 		Name: "redis", NamesNoGroup: true, Account: "valkey", Units: []string{"valkey-server", "valkey"},
 		Data: []string{"/var/lib/valkey"}, Database: MayBeCache, MajorParts: 2,
 		Config:  []string{"/etc/valkey"},
-		Monitor: ProtocolMonitor, CheckSince: "0.5.0", Process: "valkey-server", Recovery: Recovery{Workers: "."},
+		Monitor: ProtocolMonitor, Process: "valkey-server", Recovery: Recovery{Workers: "."},
 		Hint:   `Valkey accepts clients at the virtual IP only if "bind" includes it and a password is set with "requirepass".`,
 		Listen: `Valkey needs "bind * -::*" and "requirepass PASSWORD" in valkey.conf`,
 	},
@@ -214,7 +212,7 @@ var table = []Service{
 		// There is no Data: the web server's configuration names the application's files.
 		Name: "php-fpm", NamesNoGroup: true, Units: []string{"php-fpm"},
 		Config: []string{"/etc/php"}, MoreConfig: []string{"/etc/php.ini", "/etc/php.d", "/etc/php-fpm.conf", "/etc/php-fpm.d"},
-		Monitor: ProtocolMonitor, CheckSince: "0.5.0", Process: `php-fpm[0-9.]*`,
+		Monitor: ProtocolMonitor, Process: `php-fpm[0-9.]*`,
 	},
 	{
 		Units: []string{"VirtualMachine"}, StatusIsEnough: true,

@@ -193,7 +193,7 @@ func parseHistory(stored map[string]string) (h history) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
 		if r := byID[id]; r.Version == 1 && r.ID == id && slices.Contains(phases, r.Phase) && len(r.next) > 0 {
-			r.Options.Inverse = strings.TrimPrefix(r.Options.Inverse, needsNewerRelease)
+			r.Options.Inverse = strings.TrimPrefix(r.Options.Inverse, formerInverse)
 			h = append(h, r)
 		}
 	}
@@ -214,20 +214,13 @@ func (r *record) addFile(side, node, name, text string) {
 	set[node][name] = text
 }
 
-// needsNewerRelease is stored as Options.Inverse. 0.2.0 skips the further files of a record, so it would take back only a
-// part of the change. With this text, it refuses.
-const needsNewerRelease = `it has changed files that this release does not know, so run "hb undo" on a node with heartbeatd 0.3.0 or later`
-
-func (r *record) changesFurther() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(r.next)), func(node string) bool {
-		return slices.ContainsFunc(changedNames(r.old[node], r.next[node]), files.IsFurther)
-	})
-}
+// formerInverse is no real inverse. 0.3.0 to 0.6.0 have stored it, so that 0.2.0 would not undo a part of a change.
+const formerInverse = `it has changed files that this release does not know, so run "hb undo" on a node with heartbeatd 0.3.0 or later`
 
 // storedName returns where a record has a file of a node. dir is old/NODE, new/NODE or old/NODE.found.
 func storedName(dir, name string) string {
 	if files.IsFurther(name) {
-		dir += moreSuffix // 0.2.0 takes this for another node, and so never writes the file.
+		dir += moreSuffix
 	}
 	return dir + "/" + name
 }
@@ -235,9 +228,6 @@ func storedName(dir, name string) string {
 func (r *record) jsonIn(p phase) string {
 	copied := *r
 	copied.Phase = p
-	if r.Options.Inverse == "" && r.changesFurther() {
-		copied.Options.Inverse = needsNewerRelease
-	}
 	text, _ := json.MarshalIndent(copied, "", " ")
 	return string(text) + "\n"
 }

@@ -1,13 +1,11 @@
 package change
 
 import (
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -41,21 +39,11 @@ func TestAChangeIsReadAsItWasStored(t *testing.T) {
 	}
 }
 
-// 0.2.0 writes each file that a record has for a node below /etc, and refuses to undo a change that has an inverse.
-func TestTheLastReleaseCannotUndoAPartOfAChange(t *testing.T) {
+func TestTheFormerInverseDoesNotPreventAnUndo(t *testing.T) {
 	r := sampleRecord()
-	for name := range r.texts() {
-		if parts := strings.SplitN(name, "/", 3); len(parts) == 3 && files.IsFurther(parts[2]) && strings.TrimSuffix(parts[1], foundSuffix) == "a" {
-			t.Errorf("0.2.0 would use %s", name)
-		}
-	}
-	if !strings.Contains(r.jsonIn(applied), `"inverse"`) {
-		t.Error("0.2.0 would take back haext.cf, but not drbdd.cf and the included file")
-	}
-	r.old["a"] = maps.Clone(r.next["a"])
-	r.old["a"][ext] = "monitor all\n"
-	if strings.Contains(r.jsonIn(applied), `"inverse"`) {
-		t.Error("0.2.0 would refuse to undo an edit of haext.cf")
+	r.Options.Inverse = formerInverse
+	if h := parseHistory(stored(r)); len(h) != 1 || h[0].Options.Inverse != "" {
+		t.Errorf("read %+v", h.last())
 	}
 }
 

@@ -44,19 +44,6 @@ func (s Setting) Time() time.Duration {
 	return duration(s.Value[strings.LastIndexByte(s.Value, ' ')+1:])
 }
 
-// Recent has the settings that older releases refuse, each with the first release that knows it.
-var Recent = []struct{ Name, Release string }{{"proofs", "0.4.0"}, {"hold_clients", "0.5.0"}, {"drill", "0.5.0"}}
-
-// FirstRelease returns the release that a setting of Recent needs, and "" for any other.
-func FirstRelease(name string) string {
-	for _, s := range Recent {
-		if s.Name == name {
-			return s.Release
-		}
-	}
-	return ""
-}
-
 // These values are the same in every cluster that has them.
 const (
 	Watchdog = "/dev/watchdog"

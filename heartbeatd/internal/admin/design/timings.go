@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"time"
-
-	"example.org/classicha.git/heartbeatd/config"
 )
 
 // This file chooses the timings of the heartbeats.
@@ -21,20 +19,6 @@ const (
 	Slow
 	Fast
 )
-
-// TimingsRelease is the first release that is safe with Fast, and with the short stop time of a bucket.
-const TimingsRelease = "0.6.0"
-
-// NeedsTimingsRelease names the present setting with which all nodes need TimingsRelease, or returns "".
-func (c Cluster) NeedsTimingsRelease() string {
-	switch {
-	case c.Timings == Fast:
-		return "--timings=fast"
-	case config.IsBucket(c.Witness) && c.AssumePausable().Pausable:
-		return "the short stop time of a bucket"
-	}
-	return ""
-}
 
 // ParseTimings reads the value of --timings.
 func ParseTimings(word string) (Timings, error) {

@@ -22,9 +22,9 @@ type Daemon interface {
 	Switchover(ctx context.Context, s Switchover) error
 	// StartGroup starts the groups that have a resource. With restart, it stops them first, in the same request.
 	StartGroup(ctx context.Context, resource string, restart bool) error
-	// Obstacles returns why a standby could not start each group now. It fails before 0.4.0.
+	// Obstacles returns why a standby could not start each group now.
 	Obstacles(ctx context.Context) (map[string]string, error)
-	// Drill runs a quick standby drill, and repeats it if it fails. It needs 0.5.0.
+	// Drill runs a quick standby drill, and repeats it if it fails.
 	Drill(ctx context.Context, group string) (drillstate.Result, error)
 	// ClearFailures makes the cluster forget the failures of a group.
 	ClearFailures(ctx context.Context, group string) error

@@ -71,7 +71,7 @@ func (l *local) Active(_ context.Context, group string) (overview.Activity, erro
 	defer func() { _ = c.Close() }()
 	answer, known, err := c.Param(overview.ActiveParam + group)
 	if err == nil && !known {
-		err = errors.New("the running daemon is older than 0.5.0")
+		err = errors.New("the running daemon does not know this request")
 	}
 	return overview.Activity(answer), err
 }

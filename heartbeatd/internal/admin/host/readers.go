@@ -186,7 +186,7 @@ func (m *machine) CheckDRBD(ctx context.Context, set files.Set, adjust []string)
 }
 
 func (m *machine) CheckDrbdd(ctx context.Context, text string) (string, error) {
-	out, err := m.staged(ctx, files.Set{drbddcf.Name: text}, "check_drbdd", drbddcf.Name, drbddcf.OldCheck)
+	out, err := m.staged(ctx, files.Set{drbddcf.Name: text}, "check_drbdd", drbddcf.Name)
 	return drbddcf.Refusal(out), err
 }
 

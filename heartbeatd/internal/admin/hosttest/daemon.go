@@ -232,7 +232,7 @@ func (h *twin) selected(word string) (list []int) {
 
 // failover returns the policy of a node. Two nodes place each group on its own only if both can and want to.
 func (w *World) failover(n *Node) string {
-	objects := func(m *Node) bool { return !m.Installed.AtLeast("0.2.0") || !m.Daemon.conf.Ext.PerGroup }
+	objects := func(m *Node) bool { return m.Installed.Program != host.Heartbeatd || !m.Daemon.conf.Ext.PerGroup }
 	if len(n.Daemon.conf.HA.Nodes) <= 2 && slices.ContainsFunc(w.members(), objects) {
 		return cluster.FailoverPerNode
 	}

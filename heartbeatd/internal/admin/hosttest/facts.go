@@ -135,7 +135,7 @@ func (n *Node) fingerprint(dirs []string) (text string) {
 }
 
 func (n *Node) drbdd() storage.Drbdd {
-	current := n.Installed.AtLeast("0.2.0")
+	current := n.Installed.Program == host.Heartbeatd
 	return storage.Drbdd{TLS: true, Scrub: current, Eviction: current}
 }
 

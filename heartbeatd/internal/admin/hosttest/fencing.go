@@ -2,7 +2,6 @@ package hosttest
 
 import (
 	"context"
-	"errors"
 
 	"example.org/classicha.git/heartbeatd/fencer"
 )
@@ -34,9 +33,6 @@ func (h *twin) Fence(ctx context.Context, _ string) ([]string, error) {
 
 func (h *twin) NoteFenceDrill(ctx context.Context, node string, passed bool) error {
 	return h.withDaemon(ctx, "NoteFenceDrill", func(*Daemon) error {
-		if !h.Installed.AtLeast("0.4.0") {
-			return errors.New(`unknown request "fence-drill"`)
-		}
 		h.Drilled = ""
 		if passed {
 			h.Drilled = node

@@ -39,6 +39,7 @@ type Node struct {
 	FirewallRules  storage.Firewall
 
 	Installed   host.Software
+	UnknownWord string                    // Its release refuses a haext.cf that has this word.
 	Disabled    map[string]bool           // These of heartbeat.service, drbd.service and drbdd.service do not start at boot.
 	Links       map[string][]netip.Prefix // These are the addresses of each interface.
 	Filtered    []string                  // A firewall drops the heartbeats that arrive on these interfaces.

@@ -115,7 +115,7 @@ func (h *twin) InUse(ctx context.Context) (host.InUse, error) {
 				u.Addresses = append(u.Addresses, prefix.Addr())
 			}
 		}
-		if h.Daemon != nil && h.Installed.AtLeast("0.2.0") {
+		if h.Daemon != nil && h.Installed.Program == host.Heartbeatd {
 			u.Loaded = h.Daemon.Loaded
 		}
 		for _, unit := range sortedKeys(h.listeners) {
@@ -125,14 +125,14 @@ func (h *twin) InUse(ctx context.Context) (host.InUse, error) {
 	})
 }
 
-// refusal returns why heartbeat does not accept files. 0.1.0 lacks an option of monitor.
+// refusal returns why heartbeat does not accept files.
 func (n *Node) refusal(set files.Set) string {
 	conf, err := set.Config(n.filesEnv())
 	if err != nil {
 		return err.Error()
 	}
-	if !n.Installed.AtLeast("0.2.0") && strings.Contains(set[config.ExtName], "kill=") {
-		return `monitor: unknown option "kill"`
+	if n.UnknownWord != "" && strings.Contains(set[config.ExtName], n.UnknownWord) {
+		return "unknown word " + n.UnknownWord
 	}
 	for _, s := range conf.HA.Statements {
 		if n.Devices != nil && (s.Name == "bcast" || s.Name == "serial") && !slices.Contains(n.Devices, s.Args[0]) {

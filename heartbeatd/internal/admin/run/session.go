@@ -214,20 +214,6 @@ func (s *Session) RequireAll() error {
 	return nil
 }
 
-// RequireRelease fails unless these hosts have heartbeatd of a release or a later one. what names the thing that needs it.
-func (s *Session) RequireRelease(ctx context.Context, version, what string, hosts ...string) error {
-	for _, name := range hosts {
-		software, err := s.On(name).Software(ctx)
-		if err != nil {
-			return err
-		}
-		if !software.AtLeast(version) {
-			return fmt.Errorf("nothing was changed, because %s has %s, and %s needs heartbeatd %s or later; upgrade %[1]s first", name, software, what, version)
-		}
-	}
-	return nil
-}
-
 // Trust lets root on one host log in to another.
 func (s *Session) Trust(ctx context.Context, from, to string) error {
 	return s.network.Trust(ctx, s.On(from), s.On(to))

@@ -263,12 +263,7 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 		Autostart: old.Autostart, Removals: old.Removals}
 	a := &adding{call: c, record: record, nodes: c.setupCluster(job), state: &storage.State{Job: job, Progress: old.Progress},
 		texts: append(answers.Addition(conf), guestMonitor(record.service(), conf)...)}
-	if guestName(record.service()) != "" || slices.ContainsFunc(job.Services, func(s storage.Service) bool { return c.Here.Layout(s.Word).NeedsRelease2() }) {
-		if err := c.requireNewSettings(ctx); err != nil {
-			return nil, err
-		}
-	}
-	if err := c.dropUnknownChecks(ctx, job, a.texts); err != nil {
+	if err := c.RequireHeartbeatd(ctx, c.Title, c.Nodes...); err != nil {
 		return nil, err
 	}
 	if a.guest, err = c.adoptGuest(ctx, record, old.Job != nil, conf); err != nil {
@@ -310,7 +305,7 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 		}
 		a.first = a.applyStep("Raise the stop time of no_quorum, because the new group has no mirror or cannot be paused. A failover without fencing then takes longer.", current, raised)
 	}
-	if next, err = a.withRecentSettings(ctx, next); err != nil {
+	if next, err = a.withProofs(next); err != nil {
 		return err
 	}
 	prepared, err := change.Prepare(ctx, a.Session, next, a.record.changeOptions())

@@ -115,7 +115,7 @@ func (a *adding) apply(ctx context.Context) error {
 	if next, _, err = a.withGroupSettings(ctx, current, next); err != nil {
 		return err
 	}
-	if next, err = a.withRecentSettings(ctx, next); err != nil {
+	if next, err = a.withProofs(next); err != nil {
 		return err
 	}
 	return change.Apply(ctx, a.Session, next, a.record.changeOptions())

@@ -203,7 +203,7 @@ func TestAddRefusesBeforeItActs(t *testing.T) {
 		line, want string
 	}{
 		{withNotes, func(_, b *hosttest.Node) { delete(b.Files, "/opt/notes") }, addNotes, "b: notes cannot start, because the program /opt/notes"},
-		{withNotes, func(_, b *hosttest.Node) { b.Installed.Version = "0.1.0" }, "add nginx --disk=/dev/sdd -y", "upgrade b first"},
+		{withNotes, func(_, b *hosttest.Node) { b.Installed = host.Software{Program: host.Heartbeat, Version: "3.0.6"} }, "add nginx --disk=/dev/sdd -y", "Heartbeat 3.0.6"},
 		{withNotes, func(_, _ *hosttest.Node) {}, "add other --disk=/dev/sdd -y", "the data directories of other are unknown"},
 		{withNotesOnAVolume, func(_, b *hosttest.Node) { b.Disks["/dev/sde"] = &hosttest.Disk{Size: 1 << 30} }, "add notes --disk=/dev/sde -y", "no room for the DRBD metadata"},
 		{withoutWeb, func(_, _ *hosttest.Node) {}, "add web -y", "add --disk=/dev/sdc:/srv/web"},

@@ -270,8 +270,8 @@ func TestApplyRefusesWhatItCanKnow(t *testing.T) {
 			w.Nodes["b"].Links["eth1"] = []netip.Prefix{netip.MustParsePrefix("198.51.100.12/24")}
 			rewrite(w, "a", drbdConf, "100.12:", "100.22:")
 		},
-		"b runs heartbeatd 0.1.0": func(w *hosttest.World) {
-			w.Nodes["b"].Installed.Version = "0.1.0"
+		"b runs heartbeatd 0.6.0": func(w *hosttest.World) {
+			w.Nodes["b"].Installed.Version, w.Nodes["b"].UnknownWord = "0.6.0", "kill="
 			rewrite(w, "a", haextCF, "", "monitor web kill=10s /bin/true\n")
 		},
 		"serial: /dev/ttyS9 does not exist": func(w *hosttest.World) {
@@ -644,7 +644,7 @@ func TestAChangeOfTheLastReleaseIsFinishedAndLosesNoFile(t *testing.T) {
 
 func TestCheckAsksAnOlderPeerBeforeTheFirstStep(t *testing.T) {
 	inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
-		w.Nodes["b"].Installed.Version = "0.1.0"
+		w.Nodes["b"].Installed.Version, w.Nodes["b"].UnknownWord = "0.6.0", "kill="
 		err := w.Run("a", hosttest.Fault{}, func(ctx context.Context, network host.Network) error {
 			s, _ := run.Open(ctx, network, hosttest.Dir, run.Options{})
 			set, _ := change.Current(ctx, s)

@@ -3,7 +3,6 @@ package verbs
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -22,11 +21,6 @@ import (
 func (c *call) nameDisks(ctx context.Context, a *setup.Answers) error {
 	if a.Disk == "" {
 		return nil
-	}
-	if a.Size > 0 {
-		if old, err := c.olderNode(ctx, "0.6.0"); err != nil || old != "" {
-			return cmp.Or(err, fmt.Errorf("--size needs 0.6.0 on all nodes; upgrade %s", old))
-		}
 	}
 	for i, node := range a.Nodes {
 		disk, err := c.On(node.Name).Disk(ctx, a.Disk)

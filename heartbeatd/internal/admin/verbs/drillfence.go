@@ -12,7 +12,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/fencer"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/outage"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
@@ -228,15 +227,7 @@ func (d *fenceDrill) finish(ctx context.Context) error {
 
 func (d *fenceDrill) record(ctx context.Context, passed bool) error {
 	for _, node := range d.Reached() {
-		v, err := d.View(ctx, node)
-		switch {
-		case err != nil:
-		case host.Software{Program: host.Heartbeatd, Version: v.Program}.AtLeast("0.4.0"):
-			err = d.On(node).NoteFenceDrill(ctx, d.peer, passed)
-		case passed:
-			d.Printf("    %s runs heartbeatd %s, whose status cannot show the result.", node, v.Program)
-		}
-		if err != nil {
+		if err := d.On(node).NoteFenceDrill(ctx, d.peer, passed); err != nil {
 			return err
 		}
 	}

@@ -58,7 +58,6 @@ func TestFenceDrill(t *testing.T) {
 		{"a", "-n", func(a, _ node) { a.Files[systemid.DMIFile] = uuidOf("b") }, 0, "the same DMI UUID", false, ""},
 		{"a", "-n", func(a, _ node) { a.BMCs[0].StaysOff = true }, 0, "POWER IT ON BY HAND", false, ""},
 		{"a", "-y", func(a, b node) { a.BMCs[0].Switches, a.Drilled, b.Drilled = "", "b", "b" }, 3, "the same boot ID", true, ""},
-		{"a", "-y", func(_, b node) { b.Installed.Version = "0.3.0" }, 0, "cannot show the result", true, "b"},
 	} {
 		inBubble(t, pairWithBMCs, func(t *testing.T, w *hosttest.World) {
 			a, b := w.Nodes["a"], w.Nodes["b"]

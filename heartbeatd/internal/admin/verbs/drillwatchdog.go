@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 )
 
@@ -56,15 +55,6 @@ func (d *watchdogDrill) prepare(ctx context.Context) (err error) {
 	}
 	if len(d.groups) > 0 {
 		return fmt.Errorf(`the drill resets the peer, and %s runs %s. Switch that over with "hb move", or run the drill on %[1]s to test %[3]s`, d.peer, labelsOf(d.groups), d.Local)
-	}
-	for _, node := range d.Nodes {
-		v, err := d.View(ctx, node)
-		if err != nil {
-			return err
-		}
-		if !(host.Software{Program: host.Heartbeatd, Version: v.Program}).AtLeast("0.5.0") {
-			return fmt.Errorf("the drill needs heartbeatd 0.5.0 on both nodes, and %s runs %s", node, v.Program)
-		}
 	}
 	if d.result, err = d.On(d.peer).WatchdogState(ctx); err != nil {
 		return err

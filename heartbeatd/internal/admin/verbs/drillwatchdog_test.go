@@ -48,7 +48,6 @@ func TestWatchdogDrill(t *testing.T) {
 		{"a", "-y", func(a, _ node) { a.Mirrors["r0"].Diskless = true }, 1, "r0 is not in sync", ""},
 		{"a", "-y", func(_, b node) { b.StopDaemon() }, 1, "has not become OK", ""},
 		{"a", "-y", func(_, b node) { b.Timer.State.Device = "" }, 1, "no watchdog is open", ""},
-		{"a", "-y", func(_, b node) { b.Installed.Version = "0.4.0" }, 1, "b runs 0.4.0", ""},
 	} {
 		inBubble(t, pairWithWatchdogs, func(t *testing.T, w *hosttest.World) {
 			a, b := w.Nodes["a"], w.Nodes["b"]

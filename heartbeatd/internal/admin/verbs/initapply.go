@@ -6,18 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
-	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/setup"
 )
 
 // This file is the dialogue around the steps of hb init --apply. Package provision performs them, as it does for hb add.
@@ -139,7 +135,7 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 			return err
 		}
 	}
-	if err := i.dropUnknownSettings(ctx, s.Job, list); err != nil {
+	if err := i.RefuseOldReleases(ctx, i.Nodes[1:]...); err != nil {
 		return err
 	}
 	set := list.set()
@@ -176,54 +172,6 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 	}
 	more, err := i.linkRefusals(ctx, s, conf.HA)
 	return cmp.Or(storage.Refuse(append(refusals, more...)), err)
-}
-
-// dropUnknownSettings removes the lines of design.Recent that a peer would refuse from the new files.
-func (i *initializing) dropUnknownSettings(ctx context.Context, job *storage.Job, list initFiles) error {
-	ext := slices.IndexFunc(list, func(f setup.File) bool { return f.Name == config.ExtName })
-	if ext < 0 {
-		return nil
-	}
-	if err := i.dropUnknownChecks(ctx, job, list); err != nil {
-		return err
-	}
-	for _, node := range i.Nodes[1:] {
-		software, err := i.On(node).Software(ctx)
-		if err != nil {
-			return err
-		}
-		if !software.AtLeast(design.TimingsRelease) {
-			if list[ext].Text, err = withLongerTimes(list, ext, node); err != nil {
-				return err
-			}
-		}
-		for _, s := range design.Recent {
-			if software.Program == host.Heartbeatd && !software.AtLeast(s.Release) {
-				i.Printf("Note: the setting %s stays off until you upgrade %s.", s.Name, node)
-				list[ext].Text = regexp.MustCompile(`(?m)^`+s.Name+` .*\n`).ReplaceAllString(list[ext].Text, "")
-			}
-		}
-	}
-	return nil
-}
-
-// withLongerTimes returns haext.cf for a peer before design.TimingsRelease.
-func withLongerTimes(list initFiles, ext int, peer string) (string, error) {
-	text := list[ext].Text
-	conf, found := list.load(peer)
-	if found.Refused() { // The preflight reports that.
-		return text, nil
-	}
-	cluster := design.Of(conf, nil, "")
-	if cluster.Timings == design.Fast {
-		return text, tooOldForFast(peer)
-	}
-	if config.IsBucket(cluster.Witness) {
-		for _, c := range cluster.Tune().LongerStopTime() {
-			text = strings.Replace(text, c.Statement(c.Have), c.Statement(c.Value), 1)
-		}
-	}
-	return text, nil
 }
 
 func (i *initializing) showSteps(s *storage.State, steps []storage.Step) {

@@ -19,9 +19,6 @@ import (
 
 // This file tries the heartbeat links of a new cluster or a second node, while the services still run.
 
-// trialRelease is the first one that has package linktrial.
-const trialRelease = "0.6.0"
-
 // trialPort is for a trial beside a running daemon. Linux does not assign it to other sockets by default.
 const trialPort = 61694
 
@@ -46,7 +43,7 @@ func (c *call) tryLinks(ctx context.Context, nodes []string, ha *config.HA) (sil
 	var trials []host.LinkTrial
 	names, token := map[string]linkNames{}, "hb-link-trial "+rand.Text()
 	for _, node := range nodes {
-		if software, err := c.On(node).Software(ctx); err != nil || !software.AtLeast(trialRelease) {
+		if software, err := c.On(node).Software(ctx); err != nil || software.Program != host.Heartbeatd {
 			return nil, err
 		}
 		if names[node], _, err = c.linksOn(ctx, node, ha); err != nil {

@@ -186,6 +186,9 @@ func (p Program) run(ctx context.Context, v verb, args []string) error {
 	}
 	c.Session, err = run.Open(ctx, p.Network, p.Dir, o)
 	defer c.Unlock()
+	if err == nil && v.Access != readsCluster { // A report must also describe a failed upgrade.
+		err = c.RefuseOldReleases(ctx, c.Reached()...)
+	}
 	if err == nil && v.SkipsFenced {
 		c.LeaveOutFenced()
 	}
@@ -205,7 +208,7 @@ func (p Program) run(ctx context.Context, v verb, args []string) error {
 // relay runs hb with these arguments on a peer, and prints its output while it runs. It runs to its end there even if this
 // process is killed. Call Unlock first.
 func (c *call) relay(ctx context.Context, node string, args []string) error {
-	if err := c.RequireRelease(ctx, "0.2.0", "this verb", node); err != nil {
+	if err := c.RequireHeartbeatd(ctx, "this verb", node); err != nil {
 		return err
 	}
 	code, err := c.On(node).RunVerb(ctx, args, func(line string) { c.Printf("%s", line) })

@@ -180,7 +180,7 @@ func (c *call) switchover(v cluster.View, g cluster.GroupView, target string, fo
 			if i := slices.IndexFunc(v.Health.Problems, func(p cluster.Problem) bool { return p.Kind == "group_moving" && p.Subject == g.Key }); i >= 0 {
 				return v.Health.Problems[i].Text, nil
 			}
-			forced := force(v, now) && host.Software{Program: host.Heartbeatd, Version: v.Program}.AtLeast("0.2.0") // Earlier releases refuse no node.
+			forced := force(v, now)
 			if refusals > 1 && !inTransition(v) && forced == switchover.Force {
 				return "", refusal
 			}

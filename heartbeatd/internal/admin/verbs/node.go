@@ -164,11 +164,6 @@ func (n *newcomer) editFiles(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if setting := design.Of(conf, nil, "").NeedsTimingsRelease(); setting != "" {
-		if err := n.RequireRelease(ctx, design.TimingsRelease, setting, n.name); err != nil {
-			return err
-		}
-	}
 	peer, err := n.server(ctx, n.peer, conf.HA)
 	own, ownErr := n.server(ctx, n.name, conf.HA)
 	if err := cmp.Or(err, ownErr); err != nil {

@@ -131,7 +131,7 @@ func (n *newcomer) checkSoftware(ctx context.Context) error {
 	case software != host.Own():
 		n.Printf("Warning: %s has %s, and %s has %s.", n.name, software, n.Local, host.Own())
 	}
-	return nil
+	return n.RefuseOldReleases(ctx, n.name)
 }
 
 // checkFiles lets the new node judge the files that it will get, now and with the fence devices.

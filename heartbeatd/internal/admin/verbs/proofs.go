@@ -1,16 +1,13 @@
 package verbs
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
@@ -18,40 +15,15 @@ import (
 	"example.org/classicha.git/internal/redact"
 )
 
-// olderNode returns a node that has or runs a heartbeatd before that version, or "".
-func (c *call) olderNode(ctx context.Context, version string) (string, error) {
-	for _, node := range c.Nodes {
-		installed, err := c.On(node).Software(ctx)
-		if err != nil {
-			return "", err
-		}
-		v, err := c.View(ctx, node)
-		if errors.Is(err, host.ErrCut) || ctx.Err() != nil { // A node without a status will start the installed release.
-			return "", cmp.Or(err, ctx.Err())
-		}
-		if running := (host.Software{Program: host.Heartbeatd, Version: v.Program}); !installed.AtLeast(version) || v.Program != "" && !running.AtLeast(version) {
-			return node, nil
-		}
-	}
-	return "", nil
-}
-
-// withRecentSettings turns the settings of design.Recent on, unless the operator has turned them off or a node does not know them.
-func (c *call) withRecentSettings(ctx context.Context, set files.Set) (files.Set, error) {
+// withProofs turns the proofs, the drills and hold_clients on, unless the operator has turned them off.
+func (c *call) withProofs(set files.Set) (files.Set, error) {
 	described, err := design.Read(set, c.Env())
 	if err != nil {
 		return nil, err
 	}
-	var changes []design.Change
-	for _, change := range described.Tune().Changes {
-		if release := design.FirstRelease(change.Name); release == "" {
-			continue
-		} else if old, err := c.olderNode(ctx, release); err != nil {
-			return set, err
-		} else if old == "" {
-			changes = append(changes, change)
-		}
-	}
+	changes := slices.DeleteFunc(described.Tune().Changes, func(change design.Change) bool {
+		return !slices.Contains([]string{"proofs", "drill", "hold_clients"}, change.Name)
+	})
 	if len(changes) == 0 {
 		return set, nil
 	}

@@ -38,16 +38,13 @@ func TestAddNamesTheCommandThatOpensTheServicesPort(t *testing.T) {
 	})
 }
 
-func TestRecentSettingsAreTurnedOnOnlyIfAllNodesKnowThem(t *testing.T) {
+func TestAddAndTuneTurnTheProofsOn(t *testing.T) {
 	for _, line := range []string{addNotesWithVIP, "tune -y"} {
-		for version, want := range map[string]bool{"0.3.0": false, "0.4.0": true, "0.5.0": true} {
-			inBubble(t, withNotes, func(t *testing.T, w *hosttest.World) {
-				w.Nodes["b"].Installed.Version = version
-				hb(t, w, "a", line)
-				wantText(t, w, "ab", haextCF, "proofs yes", want)
-				wantText(t, w, "ab", haextCF, "hold_clients yes", version == "0.5.0")
-				wantText(t, w, "ab", haextCF, "drill all auto=yes", version == "0.5.0")
-			})
-		}
+		inBubble(t, withNotes, func(t *testing.T, w *hosttest.World) {
+			hb(t, w, "a", line)
+			for _, setting := range []string{"proofs yes", "hold_clients yes", "drill all auto=yes"} {
+				wantText(t, w, "ab", haextCF, setting, true)
+			}
+		})
 	}
 }

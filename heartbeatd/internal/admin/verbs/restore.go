@@ -171,7 +171,7 @@ func (r *restoration) joinNodes(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := cmp.Or(r.AwaitScripts(ctx, node), r.requireBlank(ctx, node)); err != nil {
+		if err := cmp.Or(r.RefuseOldReleases(ctx, node), r.AwaitScripts(ctx, node), r.requireBlank(ctx, node)); err != nil {
 			return err
 		}
 	}

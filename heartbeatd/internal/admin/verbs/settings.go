@@ -14,7 +14,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/redact"
@@ -118,24 +117,6 @@ func withDevices(set files.Set, env files.Env, nodes []string, devices []setup.D
 		}
 	}
 	return e.Done()
-}
-
-// requireNewSettings refuses a node that may not know the settings that came with 0.2.0.
-func (c *call) requireNewSettings(ctx context.Context) error {
-	const version = "0.2.0"
-	if err := c.RequireRelease(ctx, version, c.Title, c.Nodes...); err != nil {
-		return err
-	}
-	for _, node := range c.Nodes {
-		v, err := c.View(ctx, node)
-		if err != nil {
-			return err
-		}
-		if running := (host.Software{Program: host.Heartbeatd, Version: v.Program}); v.Program != "" && !running.AtLeast(version) {
-			return fmt.Errorf(`nothing was changed, because %s still runs heartbeatd %s; restart its daemons as "hb check" describes`, node, v.Program)
-		}
-	}
-	return nil
 }
 
 // requireInSync refuses unless the nodes are in contact and the mirrors have two current copies. A cluster could

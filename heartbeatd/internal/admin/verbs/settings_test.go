@@ -290,10 +290,6 @@ func TestTuneReplacesACheckOnceAllNodesCanRunIt(t *testing.T) {
 		hb(t, w, "a", "add postgresql --vip=192.0.2.77/24 -y")
 		const check = "/usr/libexec/heartbeat/hb_service check postgresql"
 		replaceOnPair(t, w, check, "/usr/bin/setpriv --reuid=postgres --regid=postgres --clear-groups --reset-env /usr/bin/pg_isready")
-		w.Nodes["b"].Installed.Version = "0.3.0"
-		hb(t, w, "a", "tune -y")
-		uses("pg_isready")(t, w)
-		w.Nodes["b"].Installed = host.Own()
 		hb(t, w, "a", "tune -y")
 		uses(check, "!pg_isready")(t, w)
 	})
@@ -304,8 +300,8 @@ func TestTuneSituations(t *testing.T) {
 		w := upgradedPair(t)
 		replaceOnPair(t, w, "deadtime 10", "deadtime 30")
 		refused(t, w, "a", "tune --keep=nothing", "not one of the settings")
-		w.Nodes["b"].Installed.Version = "0.1.0"
-		refused(t, w, "a", "tune -y", "upgrade b first")
+		w.Nodes["b"].Installed = host.Software{Program: host.Heartbeat, Version: "3.0.6"}
+		refused(t, w, "a", "tune -y", "b has Heartbeat 3.0.6")
 		w.Nodes["b"].Installed = host.Own()
 
 		before := w.State()

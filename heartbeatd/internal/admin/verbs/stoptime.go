@@ -3,40 +3,14 @@ package verbs
 import (
 	"cmp"
 	"context"
-	"path"
-	"slices"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
-// shortStopRelease returns the first release that can use a short stop time in next. An older one needs too long
-// for a pause, requests the vote from a bucket in the wrong order, or has too small a margin with the fast timings.
-func shortStopRelease(conf *config.Config, next design.Cluster) string {
-	release := "0.4.0"
-	for _, g := range conf.Resources.Groups { // A target may have triggers.
-		if slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return services.IsTrigger(r.Raw) || path.Ext(r.Script) == ".target" }) {
-			release = "0.5.0"
-		}
-	}
-	if config.IsBucket(next.Witness) || next.Timings == design.Fast {
-		release = design.TimingsRelease
-	}
-	return release
-}
-
-// pausable returns design.Cluster.Pausable for a running cluster that is to become next.
-func (c *call) pausable(ctx context.Context, conf *config.Config, next design.Cluster) (bool, error) {
-	if old, err := c.olderNode(ctx, shortStopRelease(conf, next)); old != "" || err != nil {
-		return false, err
-	}
-	return c.pausableOn(ctx, conf, c.Nodes)
-}
-
-// pausableOn examines the units only on this node, because hb check compares them with those of the peer.
+// pausableOn returns design.Cluster.Pausable. It examines the units only on this node, because hb check compares them with those of the peer.
 func (c *call) pausableOn(ctx context.Context, conf *config.Config, nodes []string) (bool, error) {
 	var watchdogs []storage.Watchdog
 	for _, node := range nodes {
@@ -57,7 +31,7 @@ func (c *call) examine(ctx context.Context, set files.Set) (design.Cluster, erro
 	}
 	conf, err := set.Config(c.Env())
 	if err == nil {
-		cluster.Pausable, err = c.pausable(ctx, conf, cluster)
+		cluster.Pausable, err = c.pausableOn(ctx, conf, c.Nodes)
 	}
 	return cluster, err
 }

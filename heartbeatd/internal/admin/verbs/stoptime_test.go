@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
@@ -48,7 +47,6 @@ func TestStopTimeFollowsTheGroups(t *testing.T) {
 
 func TestShortStopTimeNeedsAFitPeer(t *testing.T) {
 	for name, spoil := range map[string]func(*hosttest.Node){
-		"older release":      func(n *hosttest.Node) { n.Installed.Version = "0.3.0" },
 		"slow watchdog":      func(n *hosttest.Node) { n.WatchdogDriver.Least = 15 * time.Second },
 		"watchdog rounds up": func(n *hosttest.Node) { n.WatchdogDriver.Running = 16 * time.Second },
 	} {
@@ -61,7 +59,7 @@ func TestShortStopTimeNeedsAFitPeer(t *testing.T) {
 				uses(longStop)(t, w)
 				hb(t, w, "a", "tune -y")
 				uses(longStop)(t, w)
-				b.Installed, b.WatchdogDriver = host.Own(), storage.Watchdog{}
+				b.WatchdogDriver = storage.Watchdog{}
 				replaceOnPair(t, w)
 				hb(t, w, "a", "tune -y")
 				uses(shortStop)(t, w)

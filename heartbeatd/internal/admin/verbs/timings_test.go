@@ -14,7 +14,6 @@ const (
 	bucketSecrets = hosttest.Dir + "/bucket.secrets"
 	aBucket       = "s3://ha/shop endpoint=https://s3.example.org secrets=" + bucketSecrets
 	bucketStop    = "no_quorum stop 8s"
-	beforeTimings = "0.5.0"
 )
 
 func withCredentials(w *hosttest.World) *hosttest.World {
@@ -53,8 +52,6 @@ func TestFastTimingsSituations(t *testing.T) {
 		refused(t, w, "a", "tune --timings=fast -y", "need fence devices or a witness")
 		w = witnessed(t)
 		refused(t, w, "a", "tune --timings=fast --keep=deadtime -y", "your own")
-		w.Nodes["b"].Installed.Version = "0.5.0"
-		refused(t, w, "a", "tune --timings=fast -y", "upgrade b")
 
 		w = fastPair(t)
 		for _, name := range []string{"a", "b"} {
@@ -72,49 +69,12 @@ func TestFastTimingsSituations(t *testing.T) {
 	})
 }
 
-func TestABucketKeepsTheLongStopTimeBesideAnOlderNode(t *testing.T) {
+func TestABucketGetsAShortStopTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := withCredentials(pairAndWitnessHost(t))
-		w.Nodes["b"].Installed.Version = beforeTimings
-		for _, line := range []string{"witness " + aBucket + " -y", "tune -y"} {
-			hb(t, w, "a", line)
-			uses(longStop)(t, w)
-		}
-		if out := hb(t, w, "a", "tune -y"); !strings.Contains(out, "the stop time cannot be shortened until you upgrade b") {
-			t.Errorf("hb check advises hb tune, which does not say why it keeps the stop time:\n%s", out)
-		}
-		w.Nodes["b"].Installed = host.Own()
-		replaceOnPair(t, w)
-		hb(t, w, "a", "tune -y")
+		hb(t, w, "a", "witness "+aBucket+" -y")
 		uses(bucketStop)(t, w)
 	})
-}
-
-func TestFastTimingsByHandGetNoShortStopTimeBesideAnOlderNode(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := fastPair(t)
-		w.Nodes["b"].Installed.Version = beforeTimings
-		replaceOnPair(t, w, "stop 5s", "stop 16s")
-		hb(t, w, "a", "tune -y")
-		uses("deadtime 1\n", "stop 16s")(t, w)
-	})
-}
-
-func TestNodeAddRefusesAReleaseThatIsTooOldForTheTimings(t *testing.T) {
-	for name, world := range map[string]func(*testing.T) *hosttest.World{
-		"fast":   fastPair,
-		"bucket": after(func(t *testing.T) *hosttest.World { return withCredentials(pairAndWitnessHost(t)) }, "witness "+aBucket+" -y"),
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				w := world(t)
-				w.Replace("b")
-				w.Settle()
-				w.Nodes["b"].Installed.Version = beforeTimings
-				refused(t, w, "a", "node add b -y", "needs heartbeatd 0.6.0 or later; upgrade b first")
-			})
-		})
-	}
 }
 
 func TestInitRefusesTheFastTimings(t *testing.T) {
@@ -122,26 +82,20 @@ func TestInitRefusesTheFastTimings(t *testing.T) {
 		w := servers(t)
 		line := initA + initB + initDB + " --timings=fast"
 		refused(t, w, "a", line, "need fence devices or a witness")
-		w.Nodes["b"].Installed.Version = beforeTimings
-		refused(t, w, "a", line+initFences, "upgrade b")
-		w.Nodes["b"].Installed = host.Own()
 		hb(t, w, "a", line+initFences)
 		uses("keepalive 0.2", "timeout 15;")(t, w)
 	})
 }
 
-func TestInitGivesABucketTheStopTimeThatThePeerAllows(t *testing.T) {
-	for version, want := range map[string]string{beforeTimings: longStop, host.Own().Version: bucketStop} {
-		synctest.Test(t, func(t *testing.T) {
-			w := withCredentials(servers(t))
-			w.Nodes["b"].Installed.Version = version
-			args := append(strings.Fields(initA + initB + initDB)[1:], "--witness="+aBucket)
-			if err := w.Run("a", hosttest.Fault{}, func(ctx context.Context, network host.Network) error {
-				return initOn(ctx, Program{Dir: hosttest.Dir, Network: network, Out: t.Output(), Err: t.Output()}, initVerb.translate(args))
-			}); err != nil {
-				t.Fatal(err)
-			}
-			uses(want)(t, w)
-		})
-	}
+func TestInitGivesABucketAShortStopTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := withCredentials(servers(t))
+		args := append(strings.Fields(initA + initB + initDB)[1:], "--witness="+aBucket)
+		if err := w.Run("a", hosttest.Fault{}, func(ctx context.Context, network host.Network) error {
+			return initOn(ctx, Program{Dir: hosttest.Dir, Network: network, Out: t.Output(), Err: t.Output()}, initVerb.translate(args))
+		}); err != nil {
+			t.Fatal(err)
+		}
+		uses(bucketStop)(t, w)
+	})
 }

@@ -67,9 +67,6 @@ func (c *call) tune(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := c.requireNewSettings(ctx); err != nil {
-		return err
-	}
 	linked := current
 	if !slices.Contains(c.options["keep"], linksSetting) {
 		if linked, err = c.withManagementLinks(ctx, current, conf.HA, design.ManagementHosts(conf.HA, conf.Ext)); err != nil {
@@ -80,29 +77,15 @@ func (c *call) tune(ctx context.Context) error {
 		}
 	}
 	cluster := c.withChoices(design.Of(conf, mirrors, linked[design.DrbddCF]))
-	if err := c.checkTimings(ctx, cluster); err != nil {
+	if err := c.checkTimings(cluster); err != nil {
 		return err
 	}
 	if cluster, err = c.withoutUnknownToDrbdd(ctx, cluster); err != nil {
 		return err
 	}
-	if cluster.NewChecks, err = c.usableChecks(ctx, cluster.NewChecks); err != nil {
-		return err
-	}
-	for _, s := range design.Recent {
-		if old, err := c.olderNode(ctx, s.Release); err != nil {
-			return err
-		} else if old != "" {
-			c.Printf("Note: the setting %s stays off until you upgrade %s.", s.Name, old)
-			cluster = cluster.Keep(s.Name)
-		}
-	}
+	cluster.NewChecks = c.usableChecks(cluster.NewChecks)
 	if cluster.Witness != "" {
-		if old, err := c.olderNode(ctx, shortStopRelease(conf, cluster)); err != nil {
-			return err
-		} else if old != "" {
-			c.Printf("Note: the stop time cannot be shortened until you upgrade %s.", old)
-		} else if cluster.Pausable, err = c.pausableOn(ctx, conf, c.Nodes); err != nil {
+		if cluster.Pausable, err = c.pausableOn(ctx, conf, c.Nodes); err != nil {
 			return err
 		}
 	}
@@ -159,25 +142,17 @@ func (c *call) withChoices(cluster design.Cluster) design.Cluster {
 }
 
 // checkTimings refuses a request for the fast timings that the cluster cannot meet.
-func (c *call) checkTimings(ctx context.Context, cluster design.Cluster) error {
+func (c *call) checkTimings(cluster design.Cluster) error {
 	if !c.has("timings") || cluster.Timings != design.Fast {
 		return nil
 	}
 	if err := cluster.CheckTimings(); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
-	old, err := c.olderNode(ctx, design.TimingsRelease)
-	if old != "" {
-		return tooOldForFast(old)
-	}
-	return err
+	return nil
 }
 
-func tooOldForFast(node string) error {
-	return fmt.Errorf("nothing was changed: the fast timings need heartbeatd %s on all nodes; upgrade %s, and restart its daemons", design.TimingsRelease, node)
-}
-
-// withoutUnknownToDrbdd leaves drbdd.cf alone if a node has the kernel's DRBD or an older drbdd.
+// withoutUnknownToDrbdd leaves drbdd.cf alone if a node has the kernel's DRBD.
 func (c *call) withoutUnknownToDrbdd(ctx context.Context, cluster design.Cluster) (design.Cluster, error) {
 	if len(cluster.Mirrors) == 0 {
 		return cluster, nil
@@ -195,28 +170,15 @@ func (c *call) withoutUnknownToDrbdd(ctx context.Context, cluster design.Cluster
 	return cluster, nil
 }
 
-// usableChecks returns the new checks that all nodes can run, with the path at which hb_service is installed.
-func (c *call) usableChecks(ctx context.Context, checks []design.NewCheck) (usable []design.NewCheck, err error) {
-	if len(checks) == 0 {
-		return nil, nil
-	}
-	for _, node := range c.Nodes {
-		software, err := c.On(node).Software(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if !software.AtLeast("0.4.0") {
-			c.Printf("Note: the check of %s is left alone until you upgrade %s, which has %s.", checks[0].Resource, node, software)
-			return nil, nil
-		}
-	}
+// usableChecks returns the new checks with the path at which hb_service is installed.
+func (c *call) usableChecks(checks []design.NewCheck) (usable []design.NewCheck) {
 	for _, n := range checks {
 		if _, command, ok := strings.Cut(c.Here.Layout(n.Resource).Monitor, " /"); ok {
 			n.Command = "/" + command
 			usable = append(usable, n)
 		}
 	}
-	return usable, nil
+	return usable
 }
 
 // checkTuned refuses before the first stage what a later one would refuse.
@@ -251,7 +213,7 @@ func (c *call) adjustSteps(ctx context.Context, mirrors []string) (steps []run.S
 			if !slices.Contains(mirrors, name) {
 				continue
 			}
-			c.Printf("Now:  %s runs on %s with other settings than drbd.conf has\nCost: after an upgrade from 0.1.0, bad sectors are not repaired\n", name, node)
+			c.Printf("Now:  %s runs on %s with other settings than drbd.conf has\nCost: the settings in drbd.conf take effect only at the next start\n", name, node)
 			steps = append(steps, run.Step{Text: "Adjust the mirror " + name + " on " + node + ".", Run: func(ctx context.Context) error {
 				return c.On(node).AdjustMirror(ctx, host.Mirror{Name: name})
 			}})

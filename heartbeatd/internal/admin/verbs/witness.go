@@ -119,7 +119,7 @@ func (c *call) witnessDifference(ctx context.Context, set files.Set, conf *confi
 	after, err := design.Read(set, c.Env())
 	before.Witness, after.Witness = "", value
 	if err == nil {
-		after.Pausable, err = c.pausable(ctx, conf, after)
+		after.Pausable, err = c.pausableOn(ctx, conf, c.Nodes)
 	}
 	return set, design.Diff(before, after), err
 }
@@ -132,11 +132,6 @@ func (c *call) addWitness(ctx context.Context, value string) error {
 	current, conf, mirrors, err := c.describe(ctx)
 	if err != nil {
 		return err
-	}
-	if len(mirrors.Resources) > 0 {
-		if err := c.requireNewSettings(ctx); err != nil {
-			return err
-		}
 	}
 	linked, d, err := c.witnessDifference(ctx, current, conf, mirrors, value)
 	if err != nil {

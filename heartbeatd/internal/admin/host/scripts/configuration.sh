@@ -112,12 +112,7 @@ check_drbd() {
 # check_drbdd ETC NAME OLD-OPTION: exit code 2 means that drbdd does not know the option.
 check_drbdd() {
 	command -v drbdd >/dev/null || return 0
-	said=$(drbdd -f "$1/$2" --check 2>&1)
-	case $? in
-	0) ;;
-	2) drbdd -f "$1/$2" "$3" || : ;;
-	*) printf '%s\n' "$said" ;;
-	esac
+	said=$(drbdd -f "$1/$2" --check 2>&1) || printf '%s\n' "$said"
 }
 
 # This script runs its arguments in a mount namespace of its own. nginx stops at the first file that it cannot write, so its
