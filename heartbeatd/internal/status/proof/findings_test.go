@@ -2,6 +2,7 @@ package proof_test
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -98,24 +99,33 @@ func TestFindingsAppearAndEndWithTheirCause(t *testing.T) {
 	}
 }
 
-func TestFindingsWaitForTheEndOfAnUpgrade(t *testing.T) {
+func TestFindingsAreShownDuringAnUpgrade(t *testing.T) {
 	for _, c := range faults {
-		for older := range 2 { // The active node has been upgraded first or last.
-			p := newPair(proof.Plan{Enabled: true}, 1)
-			p.nodes[0].VerbNoted, p.nodes[1].VerbNoted, p.older[1-older] = true, true, true
-			if older == 0 {
-				c.inject(p)
-			}
-			p.run(5)
-			during := p.run(60)
-			c.inject(p)
-			p.older[1-older] = false
-			if after := p.run(3700); during != health.OK || after != health.OK {
-				t.Errorf("%s: the status was %s beside an older node, and %s before the end of the verb", c.text, during, after)
-			}
-			p.nodes[0].VerbNoted, p.nodes[1].VerbNoted = false, false
-			p.run(45)
-			p.want(t, c.severity, c.text)
+		p := newPair(proof.Plan{Enabled: true}, 1)
+		p.nodes[0].VerbNoted, p.nodes[1].VerbNoted, p.older[1] = true, true, true
+		c.inject(p)
+		p.run(65)
+		p.want(t, c.severity, c.text)
+		if words := strings.Fields(string(p.nodes[0].report)); !slices.Contains(words, "L1") || slices.Contains(words, "U") {
+			t.Errorf("0.6.0 would hide its findings after the report %q", words)
+		}
+	}
+}
+
+func TestNewFindingsWaitForTheEndOfAnUpgrade(t *testing.T) {
+	for older := range 2 { // The active node has been upgraded first or last.
+		p := newPair(proof.Plan{Enabled: true}, 1)
+		p.nodes[0].VerbNoted, p.nodes[1].VerbNoted, p.older[older] = true, true, true
+		if p.run(60); p.nodes[1-older].Current() {
+			t.Error("new findings are shown beside 0.6.0")
+		}
+		p.older[older] = false
+		if p.run(3700); p.nodes[0].Current() || p.nodes[1].Current() {
+			t.Error("new findings are shown before the end of the verb")
+		}
+		p.nodes[0].VerbNoted, p.nodes[1].VerbNoted = false, false
+		if p.run(45); !p.nodes[0].Current() || !p.nodes[1].Current() {
+			t.Error("new findings are hidden after the upgrade")
 		}
 	}
 }

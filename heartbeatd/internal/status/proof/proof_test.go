@@ -113,7 +113,7 @@ func (p *pair) run(seconds int) (worst string) {
 			worst = health.Severities[max(health.Rank(worst), health.Rank(v.Health.Severity))]
 			if report, due := n.Report(p.now, time.Second/2); due && (i == 0 || !p.silent) {
 				if n.report = report; p.older[i] {
-					n.report = cluster.ProofReport(strings.NewReplacer(" L1", "", " U", "").Replace(string(report)))
+					n.report = cluster.ProofReport(strings.NewReplacer(" L2", "", " U2", "").Replace(string(report)))
 				}
 			}
 			n.waiting = p.answer(n, append(n.waiting, start...))
@@ -273,7 +273,7 @@ func TestManyGroupsTakeTurnsInAShortReport(t *testing.T) {
 // No report makes the standby probe more than 16 ports, or those of another virtual IP.
 func FuzzReport(f *testing.F) {
 	f.Add("1 0,o,p1,p2,p3,p0,0,192.0.2.1,0:5432")
-	f.Add("1 L1 U 0,o,p1,p2,p3,p0,0,,r3,dm,spostgres=17,sICU/17=76")
+	f.Add("1 L1 L2 U2 0,o,p1,p2,p3,p0,0,,r3,dm,spostgres=17,sICU/17=76")
 	f.Add("0,o,,x,p-1,f,255,1:1,0:99999 7,s -1")
 	f.Fuzz(func(t *testing.T, report string) {
 		p := newPair(proof.Plan{Enabled: true}, 1)

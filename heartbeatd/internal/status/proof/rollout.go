@@ -6,13 +6,14 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 )
 
-// This file keeps the findings that came with 0.6.0 out of an upgrade. The hb rolling of an older release takes each kind
-// that it does not know for a reason to stop, and it still waits for OK after it has upgraded the last node.
+// This file keeps the findings that came with 0.7.0 out of an upgrade. The hb rolling of 0.6.0 takes each kind that it does
+// not know for a reason to stop, and it still waits for OK after it has upgraded the last node.
 
-// These words follow the serial number of a report. Older releases ignore them.
+// These words follow the serial number of a report. A release ignores the words that it does not know.
 const (
-	wordCurrent   = "L1" // The sender knows those findings.
-	wordUpgrading = "U"  // It has seen an older peer, and a verb has been unfinished ever since.
+	wordPrevious  = "L1" // Without it, 0.6.0 would hide its own findings. It would also hide them for the word "U".
+	wordCurrent   = "L2" // The sender knows the findings of 0.7.0.
+	wordUpgrading = "U2" // It has seen a peer without L2, and a verb has been unfinished ever since.
 )
 
 type rollout struct {
@@ -39,12 +40,14 @@ func (t *Tracker) followRollout(v *cluster.View) {
 	r.complete = t.Enabled && !unknown && !r.upgrading && !awaited
 }
 
-// Current reports whether all nodes run 0.6.0 or later, and the verb that has upgraded them has ended.
+// Current reports whether all nodes run 0.7.0 or later, and the verb that has upgraded them has ended.
+// It is never true without "proofs yes", because the nodes then send no reports.
 func (t *Tracker) Current() bool { return t.rollout.complete }
 
 func (r *rollout) words() string {
+	words := " " + wordPrevious + " " + wordCurrent
 	if r.upgrading {
-		return " " + wordCurrent + " " + wordUpgrading
+		words += " " + wordUpgrading
 	}
-	return " " + wordCurrent
+	return words
 }

@@ -112,5 +112,5 @@ func (p *Plan) excludesDamage(dir string) bool { return slices.Contains(p.Exclud
 func (t *Tracker) ShutDown(dir, note string) (trouble cluster.Trouble, shown bool) {
 	f := finding{kind: KindDamaged, text: "the file system " + dir + " may be damaged and needs fsck: XFS has shut it down after an error",
 		remedy: "when xfs_repair has passed, remove " + note + " on " + t.node}
-	return f.trouble(dir), t.Current() && !t.excludesDamage(dir)
+	return f.trouble(dir), t.Enabled && !t.excludesDamage(dir)
 }

@@ -182,7 +182,7 @@ func (t *Tracker) targets(now time.Time, v *cluster.View, g int) (list []Target)
 	if t.Groups[g].Databases && t.Groups[g].Mirrored && (started || t.probe(g, OfDatabases) != nil) {
 		list = append(list, Target{Group: g, Aspect: OfDatabases})
 	}
-	if started && t.Current() {
+	if started {
 		list = append(list, Target{Group: g, Aspect: OfCertificates})
 	}
 	return list
@@ -240,12 +240,10 @@ func (p *Probe) mark(now time.Time) mark {
 // partOf returns what a probe adds to a proof.
 func (t *Tracker) partOf(now time.Time, p *Probe) (proof int, m mark, counts bool) {
 	switch m = p.mark(now); {
-	case p.Aspect == OfData:
-		return storage, m, t.Current() || !p.shown
-	case p.Aspect == OfRoutes:
-		return reachable, m, t.Current() && m.state == Failed
-	case p.Dir != "":
+	case p.Aspect == OfData, p.Dir != "":
 		return storage, m, true
+	case p.Aspect == OfRoutes:
+		return reachable, m, m.state == Failed
 	}
 	return reachable, m, p.Aspect == NoAspect && !p.Peer.IsValid()
 }
@@ -278,7 +276,7 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	}
 	var at time.Time
 	ready := core.Readiness(v, g)
-	if p := t.probe(g, OfData); p != nil && t.Current() {
+	if p := t.probe(g, OfData); p != nil {
 		e.data, ready.DataStays = p.data.place, p.shown && p.finding.kind == KindUnmirrored
 	}
 	ready.PortUnusable = slices.ContainsFunc(t.probes[g], func(p *Probe) bool {
@@ -308,10 +306,10 @@ func (t *Tracker) Troubles() (list []cluster.Trouble) {
 			}
 		}
 		for _, p := range probes {
-			if p.shown && (p.Aspect == NoAspect || t.Current()) {
+			if p.shown {
 				add(p, p.finding)
 			}
-			if t.Current() {
+			if t.Enabled {
 				add(p, p.damage)
 			}
 		}
