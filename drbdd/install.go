@@ -50,7 +50,7 @@ func files(to install.Places) (l install.List) {
 	l.Docs(doc, etc.Drbd, "drbd.conf", "drbdd.cf", "drbd.d/*") // samples
 	l.Docs(doc, docs.Drbd, "*.md", "examples/*.yml")
 	l.DocTrees(doc, docs.Drbd, docs.Trees...)
-	l.Retired(doc, docs.Moved...)
+	l.Retired(doc, docs.Removed...)
 	l.Man(to.Prefix+"/share/man", docs.Drbd, "58")
 	return l
 }

@@ -60,7 +60,7 @@ func files(to install.Places) (l install.List) {
 	l.Docs(doc, etc.Heartbeat, "ha.d/samples/*")
 	l.Docs(doc, docs.Heartbeat, "*.md", "examples/*.yml")
 	l.DocTrees(doc, docs.Heartbeat, docs.Trees...)
-	l.Retired(doc, docs.Moved...)
+	l.Retired(doc, docs.Removed...)
 	l.Man(to.Prefix+"/share/man", docs.Heartbeat, "158")
 	return l
 }

@@ -85,7 +85,7 @@ func backupsAroundMidnight(f *fresh) {
 	f.expect("serv-a", `drbdadm view r0 now --mount-tag backup --exec '/etc/backup/restic backup --host shop --tag data --force . >/var/log/backup-data.log &&
 		/etc/backup/restic backup --host shop --tag config /etc /var/log/backup-data.log'`, 0, "")
 	f.expect("serv-a", "set -e\n"+guideBlock(f, "how-to/backup.md", "--keep-daily"), 0, "")
-	f.expect("serv-a", "set -e; mkdir /root/old; cd /root/old; cat >/root/extract-old <<'END'\n"+guideBlock(f, "compat/older-releases.md", "backup-data.log")+`END
+	f.expect("serv-a", "set -e; mkdir /root/old; cd /root/old; cat >/root/extract-old <<'END'\n"+guideBlock(f, "how-to/backup.md", "backup-data.log")+`END
 		for path in /etc /run/drbdd/mnt/r0@backup; do sh -e /root/extract-old latest $path; done
 		test -s etc/ha.d/ha.cf; stat -c %U run/drbdd/mnt/r0@backup; cat run/drbdd/mnt/r0@backup/backup-time`, 0, "postgres\n2020-02-11 00:50:00\n$")
 }
