@@ -11,9 +11,10 @@ import (
 
 // clockPause is the state of one boot.
 type clockPause struct {
-	until     time.Duration // The last pause ends at this time.
-	total     time.Duration // The clock has missed this much.
-	overtaken bool          // The peer has started a group that is still active here.
+	until     time.Duration      // The last pause ends at this time.
+	total     time.Duration      // The clock has missed this much.
+	spans     [][2]time.Duration // Each pause has its start and its end here.
+	overtaken bool               // The peer has started a group that is still active here.
 	packets   packets
 }
 
@@ -37,6 +38,7 @@ func (m *machine) pauseWithClock(d time.Duration, packets packets) {
 	m.clock = m.clock.Paused(d)
 	m.clockPause.until, m.clockPause.packets = m.paused, packets
 	m.clockPause.total += d
+	m.clockPause.spans = append(m.clockPause.spans, [2]time.Duration{m.paused - d, m.paused})
 	for _, p := range m.w.pairs {
 		p.SetClock(m.i, m.clock)
 	}
@@ -66,7 +68,9 @@ func (w *World) excusedByPause(winner, loser *service) bool {
 	}
 	m.clockPause.overtaken = true
 	m.after(left, func() {
-		if winner.active && loser.active && !winner.m.heart.inMaintenance() && !m.heart.inMaintenance() {
+		// Only the loser's own maintenance mode lets it serve. That of the winner merely lets its stop hang.
+		remains := loser.vip || loser.app.alive || loser.active && !winner.m.heart.inMaintenance()
+		if winner.active && remains && !m.heart.inMaintenance() {
 			w.fail("H1", "group %d is still active on both nodes %s after the pause of %s", loser.g, limit, m)
 		}
 		m.clockPause.overtaken = false
@@ -81,8 +85,12 @@ func (w *World) readsAfterPause(m *machine, g int) bool {
 
 // leaseStretched reports whether the failover_lease of m for group g has ended, but not by the clock of m.
 func (m *machine) leaseStretched(g int) bool {
-	lease, age := m.w.base.FailoverLease, m.w.Now()-m.peer().heart.granted[g]
-	return lease > 0 && m.clockPause.until > m.w.Now()-age && age > lease && age-m.clockPause.total <= lease
+	lease, began := m.w.base.FailoverLease, m.peer().heart.granted[g]
+	age, missed := m.w.Now()-began, time.Duration(0)
+	for _, span := range m.clockPause.spans {
+		missed += max(min(span[1], m.w.Now())-max(span[0], began), 0)
+	}
+	return lease > 0 && age > lease && age-missed <= lease
 }
 
 // checkGivingWay is Q5.

@@ -128,3 +128,24 @@ func resumeAfterFailover(t *testing.T, w *World, faults []string, length time.Du
 	}
 	w.awaitOK()
 }
+
+func TestEarlierPauseStretchesNoLease(t *testing.T) {
+	w := newWorld(Arbitrated("F", 1), nil)
+	_, err := w.play(func() {
+		w.firstStart()
+		w.awaitOK()
+		m := w.byRole(w.machines)[standby]
+		w.inflict("cut bmc", m, 130*second)
+		m.pauseWithClock(2*time.Minute, packetsQueued)
+		w.wait(3 * time.Minute)
+		lasting("isolate", "cut bmc")(w, m, 5*time.Minute)
+		w.wait(second)
+		m.pauseWithClock(second/10, packetsQueued)
+		if w.wait(w.base.FailoverLease + 2*second); m.leaseStretched(0) {
+			t.Error("a pause from before the lease excuses a late promotion")
+		}
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
