@@ -19,20 +19,14 @@ func (d *Daemon) recallDecrypting() []string {
 	return statefile.Load[[]string](d.files, d.paths.decrypting())
 }
 
-// checkRequire refuses a change to "encrypt require" until all peers and the witness have shown that they can decrypt.
+// checkRequire refuses a change to "encrypt require" until all peers have shown that they can decrypt.
 // It runs outside of the loop.
 func (d *Daemon) checkRequire(next *config.Ext) error {
 	if next.Encrypt != seal.Require || extOf(d.conf).Encrypt == seal.Require {
 		return nil
 	}
 	result := make(chan []string, 1)
-	d.loop.Call(func() {
-		missing := d.node.MayNotDecrypt()
-		if next.Quorum.Witness != "" && d.tiebreaker.MayNotDecrypt() {
-			missing = append(missing, "the witness "+d.tiebreaker.Settings().Witness)
-		}
-		result <- missing
-	})
+	d.loop.Call(func() { result <- d.node.MayNotDecrypt() })
 	select {
 	case <-d.loop.Done():
 		return loop.ErrStopping

@@ -79,7 +79,6 @@ func (d *Daemon) turn(first cluster.Event) {
 	}
 	d.report(d.watchdog.Check)
 	d.report(d.tiebreaker.CheckName)
-	d.report(d.tiebreaker.CheckEncryption)
 	if d.ending == nil {
 		d.announcements.Reconcile()
 	}

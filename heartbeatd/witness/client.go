@@ -30,8 +30,8 @@ type Client struct {
 	keys  *message.Keys
 	asker quorum.Asker
 
-	keyring *seal.Keyring
-	link    seal.WitnessLink
+	keyring  *seal.Keyring
+	encrypts bool
 
 	send chan quorum.Request
 	conn net.PacketConn
@@ -134,12 +134,13 @@ func (c *Client) sendToAll(r quorum.Request) bool {
 		return false
 	}
 	c.mu.Lock()
-	frames := c.forms(appendAsk(c.cluster, c.nonce, r, c.keys))
+	frame := appendAsk(c.cluster, c.nonce, r, c.keys)
+	if c.encrypts {
+		frame = encrypt(c.keyring, c.cluster, frame)
+	}
 	c.mu.Unlock()
 	for _, a := range addrs {
-		for _, frame := range frames {
-			_, _ = c.conn.WriteTo(frame, net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, c.port))) // The missing answer shows a failure.
-		}
+		_, _ = c.conn.WriteTo(frame, net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, c.port))) // The missing answer shows a failure.
 	}
 	return true
 }
@@ -162,12 +163,11 @@ func (c *Client) receive() {
 			continue
 		}
 		c.mu.Lock()
-		frame, sealed := c.keyring.Open(buf[:n])
+		frame, _ := c.keyring.Open(buf[:n])
 		a, nonce, err := parseSay(frame, c.keys)
 		var id uint64
 		var again *quorum.Request
 		if err == nil && nonce == c.nonce {
-			c.link.Answered(sealed)
 			id, again = c.asker.Hear(a)
 		}
 		c.mu.Unlock()
@@ -216,11 +216,8 @@ func look(addr, cluster, node string, keys *message.Keys, mode seal.Mode, limit 
 	over := make(chan struct{})
 	go func() { c.Run(ctx); close(over) }()
 	defer func() { stop(); <-over }()
+	c.SetEncrypt(mode)
 	for id := uint64(1); id <= 3; id++ {
-		c.SetEncrypt(mode)
-		if id == 1 && mode.On() {
-			c.SetEncrypt(seal.Require) // A witness that can decrypt gets no clear text.
-		}
 		c.Ask(id, quorum.Look)
 		select {
 		case a = <-heard:

@@ -35,31 +35,5 @@ func clusterOf(frame []byte) (string, error) {
 func (c *Client) SetEncrypt(mode seal.Mode) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.link.Mode = mode
-}
-
-// Decrypts reports whether the witness has recently answered an encrypted request.
-func (c *Client) Decrypts() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.link.Confirmed()
-}
-
-// ClearOnly reports whether encryption is wanted, but the witness answers only clear text.
-func (c *Client) ClearOnly() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.link.ClearOnly()
-}
-
-// forms returns the datagrams to send for a request. The caller holds the mutex.
-func (c *Client) forms(frame []byte) (datagrams [][]byte) {
-	sealed, clearText := c.link.Request()
-	if sealed {
-		datagrams = append(datagrams, encrypt(c.keyring, c.cluster, frame))
-	}
-	if clearText {
-		datagrams = append(datagrams, frame)
-	}
-	return datagrams
+	c.encrypts = mode.On()
 }

@@ -213,3 +213,23 @@ func TestStateCounterCrossesTheWire(t *testing.T) {
 		t.Errorf("the reverted node receives %d, want 26", got)
 	}
 }
+
+func TestEncryptSendsNoClearText(t *testing.T) {
+	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = conn.Close() }()
+	look(conn.LocalAddr().String(), "web", "serv-a", keysOf("one"), seal.Yes, 300*time.Millisecond)
+	buf, limit := make([]byte, maxPacket), 30*time.Second
+	for count := 0; ; count, limit = count+1, 100*time.Millisecond {
+		_ = conn.SetReadDeadline(time.Now().Add(limit))
+		n, _, err := conn.ReadFrom(buf)
+		if err != nil && count > 0 {
+			return
+		}
+		if err != nil || !seal.IsSealed(buf[:n]) {
+			t.Fatalf("request %d to a silent witness is %q: %v", count, buf[:n], err)
+		}
+	}
+}

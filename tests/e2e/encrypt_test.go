@@ -173,7 +173,6 @@ func TestEncryptWithWitness(t *testing.T) {
 	}
 	q.start("node1", "node2")
 	q.want("both serve", "a1b2", encryptLimit)
-	check(q.Nodes[0].Reload("haext.cf", ext+"encrypt require\n", "not been announced by the witness", encryptLimit))
 	must(t, q.Nodes[2], lab.HeartbeatProgram+" --witness >/var/log/witness 2>&1 </dev/null &")
 	q.agreed("up")
 	for _, n := range q.Nodes[:2] {

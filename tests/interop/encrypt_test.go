@@ -58,10 +58,10 @@ func downgradeWhileEncrypting(t *testing.T, old *lab.Image) {
 	p.Must(p.A.WaitStatus(returnLimit, "(encrypted)"))
 }
 
-// TestReleaseAsWitness checks that nodes with encrypt yes still reach a witness that cannot decrypt, and warn.
+// TestReleaseAsWitness checks that nodes with encrypt yes reach a witness of the last release.
 func TestReleaseAsWitness(t *testing.T) {
 	t.Parallel()
-	old := earlyRelease(t)
+	old := release(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -82,6 +82,5 @@ func TestReleaseAsWitness(t *testing.T) {
 	l.Nodes[2].Run("sh", "-c", lab.HeartbeatProgram+" --witness >/var/log/witness 2>&1 </dev/null &")
 	must(l.Nodes[0].Start())
 	must(l.Nodes[1].Start())
-	must(l.Nodes[0].WaitStatus(bootLimit, "(encrypted)", "Witness: 10.77.0.3, ", "upgrade the witness"))
-	must(l.Nodes[0].Reload("haext.cf", ext+"encrypt require\n", "not been announced by the witness", returnLimit))
+	must(l.Nodes[0].WaitStatus(bootLimit, "(encrypted)", "Witness: 10.77.0.3, "))
 }

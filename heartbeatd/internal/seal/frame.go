@@ -2,7 +2,7 @@
 //
 // Encryption is an envelope. The frame inside keeps its signature, generation and sequence number, so the rules for
 // replay, retransmission and key rotation do not know about it. Every node reads both forms. Peers decides which form a
-// node sends to the other nodes, and WitnessLink decides which form it sends to the witness.
+// node sends to the other nodes.
 //
 // The package is pure: the caller supplies the time and the nonces.
 package seal

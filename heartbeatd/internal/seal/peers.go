@@ -177,7 +177,7 @@ func (ps *Peers) cause(s support) string {
 	case !ps.mode.On():
 		return ""
 	case s == clearOnly:
-		return "runs Heartbeat 3.0.6 or an older release, and cannot decrypt them (upgrade that node)"
+		return "runs Heartbeat 3.0.6, and cannot decrypt them (upgrade that node)"
 	case s == decrypts:
 		return "sends them in clear text (write encrypt yes in its haext.cf, and reload it)"
 	case s == unheard && ps.mode == Yes:

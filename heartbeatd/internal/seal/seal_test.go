@@ -3,7 +3,6 @@ package seal
 import (
 	"bytes"
 	"encoding/hex"
-	"slices"
 	"testing"
 	"time"
 
@@ -142,31 +141,6 @@ func TestReplayAndDowngrade(t *testing.T) {
 		ps.Receive(start.Add(step.second*time.Second), step.status)
 		if ps.Encrypts() != step.encrypts {
 			t.Fatalf("after %s, encryption is %v", step.what, ps.Encrypts())
-		}
-	}
-}
-
-func TestWitnessLink(t *testing.T) {
-	// The witness is new (n), is downgraded to an old release (o), and is upgraded again.
-	const witness = "nnoooooonn"
-	for mode, want := range map[Mode][]int{No: {0, 1, 2, 3, 4, 5, 6, 7, 8, 9}, Yes: {0, 5, 6, 7, 8}, Require: nil} {
-		w := WitnessLink{Mode: mode}
-		var inClear []int
-		for i, release := range witness {
-			sealed, clearText := w.Request()
-			if sealed && release == 'n' {
-				w.Answered(true)
-			}
-			if clearText {
-				w.Answered(false)
-				inClear = append(inClear, i)
-			}
-			if sealed != mode.On() || w.ClearOnly() != (mode == Yes && i == 7) {
-				t.Errorf("%s, request %d: sealed %v, warning %v", mode, i, sealed, w.ClearOnly())
-			}
-		}
-		if !slices.Equal(inClear, want) {
-			t.Errorf("%s: the requests %v are in clear text, want %v", mode, inClear, want)
 		}
 	}
 }

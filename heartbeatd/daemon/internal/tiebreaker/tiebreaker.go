@@ -51,8 +51,7 @@ type Tiebreaker struct {
 	stopClient               context.CancelFunc
 	witnessAddr, witnessHost string
 
-	unresolved     string // the last result of CheckName
-	witnessInClear bool   // the last result of CheckEncryption
+	unresolved string // the last result of CheckName
 }
 
 // New reads no file. LoadSettings and Start follow, in that order.

@@ -29,9 +29,6 @@ func (t *Tiebreaker) SetKeys(keys *message.Keys) {
 	}
 }
 
-// MayNotDecrypt reports whether there is a witness that has not announced support for encryption.
-func (t *Tiebreaker) MayNotDecrypt() bool { return t.witness != nil && !t.witness.Decrypts() }
-
 // CheckName returns a report when the witness's name ceases or begins to resolve.
 func (t *Tiebreaker) CheckName() (report cluster.HostTroubles, changed bool) {
 	problem, host := "", t.witnessHost
@@ -54,22 +51,6 @@ func (t *Tiebreaker) CheckName() (report cluster.HostTroubles, changed bool) {
 		text := fmt.Sprintf("%s cannot resolve the witness %s: %s; repair DNS or use /etc/hosts", t.Conf.HA.Node, host, problem)
 		t.Log.Warnf("%s", text)
 		report.List = []cluster.Trouble{{Kind: "witness_name_unresolved", Subject: t.settings.Witness, Text: text}}
-	}
-	return report, true
-}
-
-// CheckEncryption returns a report when the witness turns out to be unable to decrypt, or able again.
-func (t *Tiebreaker) CheckEncryption() (report cluster.HostTroubles, changed bool) {
-	clearOnly := t.witness != nil && t.witness.ClearOnly()
-	if clearOnly == t.witnessInClear {
-		return report, false
-	}
-	t.witnessInClear = clearOnly
-	report = cluster.HostTroubles{Source: "witness encryption"}
-	if clearOnly {
-		text := fmt.Sprintf("requests to the witness %s are not encrypted, because it runs an older release (upgrade the witness)", t.settings.Witness)
-		t.Log.Warnf("%s", text)
-		report.List = []cluster.Trouble{{Kind: "not_encrypted", Subject: t.settings.Witness, Text: text}}
 	}
 	return report, true
 }

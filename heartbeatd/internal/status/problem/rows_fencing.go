@@ -63,8 +63,8 @@ For a bucket, the text names the cause.`,
 	},
 	{
 		Kind: "not_encrypted", Severity: Warning, Traits: OwnWords, Runbook: "files-are-not-applied",
-		Next: []Step{{Text: "Upgrade all nodes and the witness, and give them the same encrypt setting and keys", Command: "hb apply"}},
-		Manual: `\fBencrypt\fR is set, but a peer or the witness causes clear text.
+		Next: []Step{{Text: "Upgrade all nodes, and give them the same encrypt setting and keys", Command: "hb apply"}},
+		Manual: `\fBencrypt\fR is set, but a peer causes clear text.
 This is CRITICAL if a node with \fBencrypt require\fR has to send clear text.`,
 	},
 	{
