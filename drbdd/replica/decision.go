@@ -36,7 +36,7 @@ func (v *volume) resyncMarked(id uint64, keepLocal bool) {
 	if v.refusesDecision(id, keepLocal) {
 		return
 	}
-	if !v.peer.keepsUndecided {
+	if !v.peer.extended {
 		v.startDecided(id, keepLocal)
 		return
 	}

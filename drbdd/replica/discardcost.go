@@ -22,7 +22,7 @@ type discardCosts struct {
 	missed    uint64 // bytes that were discarded without the peer since its last announcement
 }
 
-// A DiscardCost travels in the obsolete P_DELAY_PROBE, which earlier releases ignore (drbd-wire 9.2).
+// A DiscardCost travels in the obsolete P_DELAY_PROBE (drbd-wire 9.2).
 const (
 	costStore     = 1 << 8
 	costSnapshots = 1 << 9
@@ -67,15 +67,8 @@ func (r *Resource) gotDiscardCost(p wire.DelayProbe) {
 	})
 }
 
-// hideDiscards makes a Primary of an earlier release refuse all discards if this node has a store.
-func (r *Resource) hideDiscards(l wire.QueueLimits) wire.QueueLimits {
-	if r.discardCosts.own.Store && r.peer.dialect.Ordered {
-		l.Discard = 0
-	}
-	return l
-}
-
-// takeDiscardLimits undoes the peer's hideDiscards. It also forgets the cost that the peer had on an earlier connection.
+// takeDiscardLimits restores the support for discards, which drbdd 0.6.0 hides if it has a store. It also forgets the cost
+// that the peer had on an earlier connection.
 func (r *Resource) takeDiscardLimits(s wire.Sizes) wire.Sizes {
 	if !r.peer.costKnown {
 		r.gotDiscardCost(wire.DelayProbe{})

@@ -91,9 +91,9 @@ func TestDiscardsWithoutThePeerUseUpItsRoom(t *testing.T) {
 	}
 }
 
-func TestStoreHidesDiscardsFromEarlierReleases(t *testing.T) {
+func TestStoreDoesNotHideDiscards(t *testing.T) {
 	store := replica.DiscardCost{Store: true}
-	if _, limits := announcements(t, store, drbddPeer); limits.Discard != 0 || limits.DiscardZeroes != 1 {
+	if _, limits := announcements(t, store, drbddPeer); limits.Discard != 1 || limits.DiscardZeroes != 1 {
 		t.Errorf("drbdd gets %+v", limits)
 	}
 	if cost, limits := announcements(t, store, kernelPeer); cost != (wire.DelayProbe{}) || limits.Discard != 1 {

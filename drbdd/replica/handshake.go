@@ -185,7 +185,7 @@ func (v *volume) handshake(ps state.State, disk wire.DiskState, os state.State) 
 	connection := r.connectionScope()
 	var decide func()
 	decide = func() {
-		d := v.decideWithPeer(in)
+		d := gi.Decide(in)
 		v.noteReverted(&in, d)
 		v.steps(connection, d.Steps, func() {
 			if d.NeedDemotion {

@@ -218,7 +218,7 @@ func (m *media) survivesWriteError(sector uint64, size uint32) bool {
 		return false
 	}
 	v.logf(Error, "local WRITE IO error sector %d+%d on %s", sector, size/512, b.name)
-	if v.source != nil && v.peer.media { // The target has the write, and would end the resync with a block that differs.
+	if v.source != nil && v.peer.extended { // The target has the write, and would end the resync with a block that differs.
 		v.send(wire.CmdOutOfSync, wire.BlockDesc{Sector: sector, Size: size})
 	}
 	// These two detach a disk that cannot write or read at all.

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"encoding/binary"
-	"slices"
 	"time"
 
 	"example.org/classicha.git/drbdd/internal/chunksum"
@@ -12,7 +11,7 @@ import (
 // This file has the messages of P_MEDIA and the health record of the super block. Their fields are stored in order,
 // big endian and without padding. A later release may append fields and add kinds, which this one ignores.
 
-// uuidHistories is a flag of P_UUIDS. It announces the kinds from mediaStored on, and the appended fields.
+// uuidHistories is a flag of P_UUIDS. Without it, drbdd 0.6.0 would correct no block in a scrub.
 const uuidHistories uint64 = 1 << 56
 
 type mediaKind uint8
@@ -44,17 +43,12 @@ type chunkReport struct {
 	Busy      bool   // applications have used the device during the read
 	OutOfSync bool   // the chunk has out-of-sync bits, and is left to a resync
 	LastTry   bool   // earlier repairs have not helped, so differences are left to the operator
-	reportTail
+	History   chunksum.History
+	Counted   bool   // the scrub knows in how many chunks the disks differ, so it may correct this one
+	Ruling    ruling // of mediaRuling
 }
 
-// reportTail is missing in the reports of drbdd 0.2.0.
-type reportTail struct {
-	History chunksum.History
-	Counted bool   // the scrub knows in how many chunks the disks differ, so it may correct this one
-	Ruling  ruling // of mediaRuling
-}
-
-// progressTail is the size of the fields of scrubProgress that drbdd 0.2.0 lacks.
+// progressTail is the size of the fields of scrubProgress that a record of drbdd 0.2.0 lacks.
 const progressTail = 8
 
 // health is Superblock.Health.
@@ -103,7 +97,7 @@ func (v *volume) chunkHead(kind mediaKind, id, chunk uint64) mediaHead {
 
 // sendMedia sends a message if the peer understands it. body may be nil.
 func (v *volume) sendMedia(head mediaHead, body any) {
-	if !v.r.peer.up || !v.peer.media {
+	if !v.r.peer.up || !v.peer.extended {
 		return
 	}
 	payload := appendFields(nil, head)
@@ -114,11 +108,7 @@ func (v *volume) sendMedia(head mediaHead, body any) {
 }
 
 func (v *volume) gotMedia(payload []byte) {
-	// take reads fields, of which the last optional bytes may be missing.
-	take := func(fields any, optional int) bool {
-		if missing := binary.Size(fields) - len(payload); missing > 0 && missing <= optional {
-			payload = append(slices.Clip(payload), make([]byte, missing)...)
-		}
+	take := func(fields any) bool {
 		n, err := binary.Decode(payload, binary.BigEndian, fields)
 		if payload = payload[n:]; err != nil {
 			v.r.protocolError("P_MEDIA is too short")
@@ -130,25 +120,25 @@ func (v *volume) gotMedia(payload []byte) {
 	var report chunkReport
 	var sum chunksum.Sum
 	switch {
-	case !take(&head, 0):
+	case !take(&head):
 	case head.Kind == mediaUnreadable:
 		v.gotUnreadable(head.Sector, head.Size)
-	case head.Kind == mediaMatching && take(&sum, 0):
+	case head.Kind == mediaMatching && take(&sum):
 		v.sendIfMatching(head, sum)
-	case head.Kind == mediaStored && take(&sum, 0):
+	case head.Kind == mediaStored && take(&sum):
 		v.source.gotStored(head, sum)
 	case head.Kind == mediaConfirmed:
 		v.target.gotConfirmed(head)
-	case head.Kind == mediaDispute && take(&report, 0):
+	case head.Kind == mediaDispute && take(&report):
 		v.gotDispute(head, &report)
-	case head.Kind == mediaRuling && take(&report, 0):
+	case head.Kind == mediaRuling && take(&report):
 		v.source.gotRuling(head, &report)
 	case v.dsk.gone(): // the peer ends its comparisons when it learns that
-	case head.Kind == mediaProgress && take(&progress, progressTail):
+	case head.Kind == mediaProgress && take(&progress):
 		v.dsk.scrub.gotProgress(progress)
 	case head.Kind == mediaCompare:
 		v.dsk.scrub.gotCompare(head)
-	case head.Kind == mediaReport && take(&report, binary.Size(reportTail{})):
+	case head.Kind == mediaReport && take(&report):
 		v.dsk.scrub.gotReport(head.ID, &report)
 	case head.Kind == mediaCancel:
 		v.dsk.scrub.find(head.ID).end()

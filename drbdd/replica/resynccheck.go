@@ -69,7 +69,7 @@ func (s *syncSource) afterCheck(sector uint64, size uint32, send, cancel func())
 
 func (s *syncSource) needsCheck(chunk uint64) bool {
 	c := &s.check
-	if !s.scope.active() || !s.v.peer.histories || c.done.Has(chunk) {
+	if !s.scope.active() || !s.v.peer.extended || c.done.Has(chunk) {
 		return false
 	}
 	if c.running[chunk] != nil {

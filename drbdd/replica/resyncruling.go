@@ -43,7 +43,7 @@ func (c *targetCheck) disputes(x *rsBlock) bool {
 // offerSums sends the checksums that a request touches, from a chunk on, and then the request.
 func (t *syncTarget) offerSums(x *rsBlock, chunk uint64) {
 	v := t.v
-	if _, end := sumcache.ChunkRange(x.sector, uint64(x.size/512)); chunk == end || !v.peer.histories {
+	if _, end := sumcache.ChunkRange(x.sector, uint64(x.size/512)); chunk == end || !v.peer.extended {
 		t.requestBlock(x)
 		return
 	}

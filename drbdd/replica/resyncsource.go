@@ -41,7 +41,7 @@ func (v *volume) gotResyncRequest(cmd wire.Command, q wire.BlockReq, digest []by
 	x := &syncRead{v: v, source: source, connection: r.connectionScope(), cmd: cmd, digest: bytes.Clone(digest), block: &rsBlock{sector: q.Sector, size: q.Size},
 		// The number of the request belongs to the target: 8.4 has all ones there, DRBD 9 its own.
 		ack: wire.BlockAck{Sector: q.Sector, BlockID: q.BlockID, Size: q.Size}}
-	if v.peer.keepsUndecided && q.BlockID == wire.IDUndecided {
+	if v.peer.extended && q.BlockID == wire.IDUndecided {
 		x.offered, x.ack.BlockID = true, wire.IDSyncer
 	}
 	if v.st.Conn == wire.Ahead {
@@ -89,7 +89,7 @@ func (x *syncRead) answer(d DiskDone) {
 		r.free(d.Buf)
 		v.sourceOver(x.block)
 		x.cancel()
-	case d.failed() && v.peer.media:
+	case d.failed() && v.peer.extended:
 		r.free(d.Buf)
 		x.reportUnreadable()
 	case !d.OK:

@@ -70,28 +70,6 @@ func (v *volume) findReverted(in *gi.Input, ps state.State) {
 	}
 }
 
-// decideWithPeer is gi.Decide, but fails the handshake if a peer that does not recognize images comes to another result. If
-// only the extent of the resync differs, the exchange of the bitmaps makes it a full one.
-func (v *volume) decideWithPeer(in gi.Input) gi.Decision {
-	d, peer := gi.Decide(in), v.peer.confirmations
-	if in.Dialect.Images || peer == nil || v.dsk.gone() || !d.OK {
-		return d
-	}
-	own := v.dsk.meta.Confirmations()
-	clones := own.Own.Disk == peer.Own.Disk
-	if clones || own.Own.Disk != peer.Peer.Disk {
-		in.SelfReverted = gi.NotReverted
-	}
-	if clones || peer.Own.Disk != own.Peer.Disk {
-		in.PeerReverted = gi.NotReverted
-	}
-	if theirs := gi.Decide(in); !theirs.OK || theirs.Conn != d.Conn {
-		v.logf(Error, "The peer's drbdd is too old to recognize that image. Upgrade it, or run drbdadm down, create-md and up on the node with the image.")
-		return gi.Decision{}
-	}
-	return d
-}
-
 func (v *volume) logReverted(whose string, has, confirmed metadata.Confirmation) {
 	when := func(c metadata.Confirmation) string { return time.Unix(0, int64(c.Counter)).UTC().Format(time.RFC3339) }
 	if has.Disk != confirmed.Disk {

@@ -143,8 +143,7 @@ func (s *script) peerOptions(a *args) {
 	choose(a, "peer", map[string]wire.Dialect{
 		"kernel":     kernelDialect,
 		"drbdd":      {Version: 101, Features: kernelDialect.Features, Ordered: true},
-		"confirming": {Version: 101, Features: kernelDialect.Features, Ordered: true, Confirms: true, Images: true},
-		"0.3.0":      {Version: 101, Features: kernelDialect.Features, Ordered: true, Confirms: true},
+		"confirming": {Version: 101, Features: kernelDialect.Features, Ordered: true, Confirms: true},
 		"drbd9":      {Version: 101, Features: kernelDialect.Features, Nine: true},
 	}, d)
 	if version := a.number("version", 0); version != 0 {

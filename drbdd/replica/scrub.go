@@ -128,7 +128,7 @@ func (s *scrub) tick() {
 		return
 	}
 	switch {
-	case !s.v.peer.media:
+	case !s.v.peer.extended:
 		s.continueVerify()
 	case s.leads():
 		if s.announce(); s.batch == nil {
@@ -155,7 +155,7 @@ func (s *scrub) start() {
 // end finishes the running scrub, or cancels it if it is not complete.
 func (s *scrub) end(complete bool) {
 	p := s.progress
-	if complete && s.v.peer.media {
+	if complete && s.v.peer.extended {
 		p.Current.Undecided, _ = s.b.countUndecided() // The second pass has corrected some of the differences.
 	}
 	if complete {
@@ -228,11 +228,11 @@ func (s *scrub) reportResult() {
 	}
 	v.logf(level, "scrub finished: blocks repaired: %d, differing: %d, unreadable on both nodes: %d; chunks changed on both nodes: %d",
 		result.Repaired, result.Undecided, result.Unreadable, result.Changed)
-	if n := s.b.differingChunks(); n > max(s.progress.Limit, chunksum.DefaultLimit) && v.peer.histories {
+	if n := s.b.differingChunks(); n > max(s.progress.Limit, chunksum.DefaultLimit) && v.peer.extended {
 		v.logf(Alert, "scrub: the disks differ in %d chunks, which is too many for bit rot, so none was corrected. Was a node reverted, "+
 			"or a backing disk written directly? If not, run: drbdadm scrub %s --limit=%[1]d", n, v.r.name)
 	}
-	if result.Undecided > 0 && v.peer.media { // a verify has done this itself
+	if result.Undecided > 0 && v.peer.extended { // a verify has done this itself
 		v.logUndecided()
 		v.r.helper("out-of-sync", v.nr, nil)
 	}
@@ -247,8 +247,8 @@ func (s *scrub) blocked() string {
 		return "the disks are not in sync"
 	case v.st.Verifying() && (v.ov == nil || v.ov != s.fallback.verify):
 		return "a verify is running"
-	case !v.peer.media && v.r.net.VerifyAlg == "":
-		return "the peer runs DRBD or an older drbdd, so the scrub needs verify-alg in the net section on both nodes"
+	case !v.peer.extended && v.r.net.VerifyAlg == "":
+		return "the peer runs DRBD, so the scrub needs verify-alg in the net section on both nodes"
 	}
 	return s.fallback.refusal
 }

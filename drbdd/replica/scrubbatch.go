@@ -36,7 +36,7 @@ func (s *scrub) nextBatch() {
 	if counted {
 		from := s.revisitFrom * chunksum.Blocks
 		left := s.b.undecided.blocks.Within(from, max(from, s.b.meta.Bitmap().Bits())-from)
-		if len(left) == 0 || s.overLimit() > 0 || !s.v.peer.histories {
+		if len(left) == 0 || s.overLimit() > 0 || !s.v.peer.extended {
 			s.end(true)
 			return
 		}

@@ -139,7 +139,7 @@ func (c *comparison) report(report *chunkReport) {
 	report.Repaired, s.repaired = s.repaired, 0
 	report.Busy = v.app.sectors != c.appSectors || v.count.Application > 0
 	report.OutOfSync = s.b.meta.Bitmap().CountRange(c.head.Sector/8, chunksum.Blocks) > 0
-	report.LastTry = c.repairs >= repairTries || !v.peer.histories // drbdd 0.2.0 would correct its disk without a proof
+	report.LastTry = c.repairs >= repairTries
 	report.History, report.Counted = s.b.sums.History(c.chunk()), s.batch != nil && s.batch.counted
 	c.here = report
 	if c.send(mediaReport, report); s.leads() {

@@ -8,7 +8,7 @@ import (
 	"example.org/classicha.git/drbdd/wire"
 )
 
-// scrubVerify is the online verify that serves as the scrub beside DRBD or an older drbdd.
+// scrubVerify is the online verify that serves as the scrub beside DRBD.
 type scrubVerify struct {
 	verify  *verify
 	retryAt time.Time

@@ -48,7 +48,7 @@ func (z *sizing) sendAs(flags uint16, csize uint64) {
 	s.Limits = wire.QueueLimits{PhysicalBlock: block, LogicalBlock: block, IOMin: block}
 	if b := v.dsk; b != nil && v.st.Disk >= wire.Negotiating {
 		s.DSize, s.USize, s.MaxBioSize = z.offer(), b.opts.Size, b.maxBio
-		s.Limits = v.r.hideDiscards(b.limits)
+		s.Limits = b.limits
 	}
 	v.send(wire.CmdSizes, s.For(v.r.peer.dialect))
 }

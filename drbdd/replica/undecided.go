@@ -161,13 +161,13 @@ func (b *backing) countUndecided() (waiting, withoutBit uint64) {
 
 // offersToKeep reports whether this node, as the target of a resync, asks the source to skip a block.
 func (t *syncTarget) offersToKeep(bit uint64) bool {
-	return t.v.peer.keepsUndecided && t.disk.undecided.blocks.Protects(bit, 1)
+	return t.v.peer.extended && t.disk.undecided.blocks.Protects(bit, 1)
 }
 
 // beforeOffer shortens a resync request of size bytes, so that each block which this node offers to keep has a request of its own.
 func (t *syncTarget) beforeOffer(bit uint64, size uint32) uint32 {
 	for _, d := range t.disk.undecided.blocks.Within(metadata.Covering(bit*8, size)) {
-		if d.Protected && t.v.peer.keepsUndecided {
+		if d.Protected && t.v.peer.extended {
 			return min(size, uint32(max(d.First, bit+1)-bit)*metadata.BlockSize)
 		}
 	}
@@ -207,8 +207,8 @@ func (rs *resync) logUnprotected() {
 			n += b.meta.Bitmap().CountRange(d.First, d.N)
 		}
 	}
-	if n > 0 && !v.peer.keepsUndecided {
-		v.logf(Warn, "This resync also copies %d KiB that verify found to differ, %s: the peer runs DRBD or an older drbdd, "+
+	if n > 0 && !v.peer.extended {
+		v.logf(Warn, "This resync also copies %d KiB that verify found to differ, %s: the peer runs DRBD, "+
 			"which cannot distinguish them from written blocks", n*4, direction(rs.isSource()))
 	}
 }
@@ -242,9 +242,7 @@ func (v *volume) ownUUIDFlags(flags uint64) uint64 {
 // takeUUIDFlags notes the extensions in the peer's P_UUIDS, and returns the packet as DRBD would have sent it.
 func (v *volume) takeUUIDFlags(u wire.UUIDs) wire.UUIDs {
 	if v.r.peer.dialect.Ordered {
-		v.peer.keepsUndecided, v.peer.decided = u.Flags&wire.UUIDKeepsUndecided != 0, u.Flags&wire.UUIDDecided != 0
-		v.peer.media = u.Flags&wire.UUIDMedia != 0
-		v.peer.histories = v.peer.media && u.Flags&uuidHistories != 0
+		v.peer.extended, v.peer.decided = true, u.Flags&wire.UUIDDecided != 0
 		u.Flags &^= wire.UUIDKeepsUndecided | wire.UUIDDecided | wire.UUIDMedia | uuidHistories
 	}
 	return u

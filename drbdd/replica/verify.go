@@ -271,7 +271,7 @@ func (o *verify) read(d Disk, connection scope, done func(result DiskDone, kept 
 // notCompared is the result for a block that was not compared. DRBD has no such result, and gets the substitute. drbdd must
 // not get either: OVSame would make it forget an undecided block, and OVDiffers would make an equal block undecided.
 func (v *volume) notCompared(substitute uint64) uint64 {
-	if v.peer.keepsUndecided {
+	if v.peer.extended {
 		return wire.OVNotCompared
 	}
 	return substitute
@@ -302,7 +302,7 @@ func (b *backing) unreadable(sector uint64, size uint32) {
 		return
 	}
 	b.unprotect(metadata.Covering(sector, size))
-	if v.peer.keepsUndecided && v.r.peer.dialect.Version >= 96 {
+	if v.peer.extended && v.r.peer.dialect.Version >= 96 {
 		v.send(wire.CmdOutOfSync, wire.BlockDesc{Sector: sector, Size: size})
 	}
 	// The bit comes last. One that is set when a Primary's disk fails means that the peer lacks data, and stops all I/O.
@@ -320,7 +320,7 @@ func (o *verify) gotResult(a wire.BlockAck) {
 	o.flying--
 	o.v.count.Pending--
 	o.record(a)
-	if a.BlockID == wire.OVDiffers && !o.v.peer.keepsUndecided && inside(o.v, a.Sector, a.Size) {
+	if a.BlockID == wire.OVDiffers && !o.v.peer.extended && inside(o.v, a.Sector, a.Size) {
 		first, n := metadata.Covering(a.Sector, a.Size)
 		o.ambiguous.Add(metadata.Difference{First: first, N: n})
 	}

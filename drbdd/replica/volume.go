@@ -73,11 +73,9 @@ type peerInfo struct {
 	seq        uint32         // of packets to it (section 9.1)
 	numbers    sequence       // of packets from it
 
-	keepsUndecided bool // it has announced wire.UUIDKeepsUndecided
-	decided        bool // it has announced wire.UUIDDecided, and that resync has not started yet
-	writeThrough   bool // it has announced wire.UUIDWriteThrough
-	media          bool // it has announced wire.UUIDMedia
-	histories      bool // it has announced uuidHistories
+	extended     bool // it is a drbdd, and has sent P_UUIDS: it understands undecided blocks and wire.CmdMedia
+	decided      bool // it has announced wire.UUIDDecided, and that resync has not started yet
+	writeThrough bool // it has announced wire.UUIDWriteThrough
 
 	confirmations *metadata.Confirmations // nil until it has sent them, and if it is no drbdd that confirms
 	reattached    bool                    // its disk was attached after its last confirmation

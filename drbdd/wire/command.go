@@ -62,7 +62,7 @@ const (
 	CmdEnableReplicationNext Command = 0x58
 	CmdEnableReplication     Command = 0x59
 
-	// CmdMedia carries the messages about lost blocks and scrubs. Only a peer that has announced UUIDMedia gets it.
+	// CmdMedia carries the messages about lost blocks and scrubs. Only a drbdd gets it.
 	CmdMedia Command = 0xdd01
 	// CmdConfirm carries the counters that show a reverted disk. It needs Dialect.Confirms.
 	CmdConfirm Command = 0xdd02

@@ -57,8 +57,6 @@ type Dialect struct {
 	Ordered bool
 	// Confirms says that both sides have announced Features.Confirms.
 	Confirms bool
-	// Images says that both sides have announced Features.Images.
-	Images bool
 	// Digest is the number of bytes of the data-integrity digest in this direction,
 	// 0 = none.
 	Digest int
@@ -68,17 +66,19 @@ type Dialect struct {
 var Initial = Dialect{Version: FirstVersion}
 
 // Agree computes the dialect from our own and the peer's announcement. The error
-// has the text that the kernel logs before it gives up.
+// has the text that the kernel logs before it gives up. It also refuses a drbdd that lacks one of our extensions.
 func Agree(own, peer Features) (Dialect, error) {
 	peer.Max = cmp.Or(peer.Max, peer.Min)
 	if own.Max < peer.Min || own.Min > peer.Max {
 		return Dialect{}, errorf(Incompatible, CmdFeatures,
 			"incompatible DRBD dialects: I support %d-%d, peer supports %d-%d", own.Min, own.Max, peer.Min, peer.Max)
 	}
+	if peer.Ordered && (!peer.Confirms || !peer.Images) {
+		return Dialect{}, errorf(Incompatible, CmdFeatures, "the peer's drbdd is too old; upgrade it to 0.6.0 first")
+	}
 	return Dialect{
 		Version: int(min(own.Max, peer.Max)), Features: own.Flags & peer.Flags,
 		Nine: peer.Max > MaxVersion, Ordered: own.Ordered && peer.Ordered, Confirms: own.Confirms && peer.Confirms,
-		Images: own.Images && peer.Images,
 	}, nil
 }
 

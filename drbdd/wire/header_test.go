@@ -132,6 +132,17 @@ func TestOrderedIsAnnounced(t *testing.T) {
 	}
 }
 
+func TestADrbddWithoutAnExtensionIsRefused(t *testing.T) {
+	own := OwnFeatures(AllFeatures)
+	noImages, noConfirms := own, own
+	noImages.Images, noConfirms.Confirms = false, false
+	for _, peer := range []Features{noImages, noConfirms} {
+		if d, err := Agree(own, peer); err == nil {
+			t.Errorf("%+v is accepted as %+v", peer, d)
+		}
+	}
+}
+
 // TestDialectLimits: what changes with the version (section 2).
 func TestDialectLimits(t *testing.T) {
 	for _, c := range []struct {

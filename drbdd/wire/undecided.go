@@ -1,9 +1,9 @@
 package wire
 
 // Extensions for blocks that an online verify marked. Only drbdd sends them, and only to another drbdd. The flags of P_UUIDS
-// are far above those that DRBD 8.4 and 9 define; earlier releases of drbdd ignore them.
+// are far above those that DRBD 8.4 and 9 define.
 const (
-	// UUIDKeepsUndecided announces that the sender understands the other extensions.
+	// UUIDKeepsUndecided announces that the sender understands the other extensions. drbdd 0.6.0 still tests it.
 	UUIDKeepsUndecided uint64 = 1 << 62
 	// UUIDDecided announces that the operator has chosen the direction on the sender, and that the resync which the
 	// sender starts next copies the blocks that verify marked.

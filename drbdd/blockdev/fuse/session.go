@@ -315,7 +315,7 @@ func completed(r *blockdev.Request, err error) {
 	}
 	if errno == syscall.EOPNOTSUPP && r.Flags&blockdev.Fast != 0 {
 		s.refused.Do(func() {
-			s.log("a discard was refused: a backing device does not support discards, a snapshot store has no room for them, or write-zeroes requests cannot be sent to the peer (data-integrity-alg is set, or the peer runs an old release). To make discards and fstrim work again, fix the cause, then do a switchover (hb move GROUP); without a cluster manager, run drbdadm secondary and drbdadm primary")
+			s.log("a discard was refused: a backing device does not support discards, a snapshot store has no room for them, or write-zeroes requests cannot be sent to the peer (data-integrity-alg is set, or the peer runs an old DRBD). To make discards and fstrim work again, fix the cause, then do a switchover (hb move GROUP); without a cluster manager, run drbdadm secondary and drbdadm primary")
 		})
 	}
 	switch {

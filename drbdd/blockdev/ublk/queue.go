@@ -216,7 +216,7 @@ func (q *queue) errno(op blockdev.Op, err error) syscall.Errno {
 	no := blockdev.Errno(err)
 	if no == syscall.EOPNOTSUPP && op == blockdev.Discard {
 		q.refused.Do(func() {
-			q.log("a discard was refused: a backing device does not support discards, a snapshot store has no room for them, or the peer's release is too old to receive them. Discards and fstrim work again when the cause is fixed")
+			q.log("a discard was refused: a backing device does not support discards, a snapshot store has no room for them, or the peer's DRBD is too old to receive them. Discards and fstrim work again when the cause is fixed")
 		})
 	}
 	return no

@@ -33,7 +33,6 @@ type mediaParams struct {
 	pace        time.Duration // the longest time between two faults or commands
 	permanent   float64       // how likely no write cures a bad sector
 	withoutFile int           // the node that has no checksum file, if it is 0 or 1
-	oldPeer     bool          // each node takes the other for a kernel or for an earlier drbdd
 }
 
 func (w *world) drawMedia() {
@@ -54,19 +53,20 @@ func (w *world) drawMedia() {
 	if p.skipSync && w.Chance(0.03) {
 		p.extents, p.usedExtents = 18, 0.2 // more than one page of checksums
 	}
-	m := &mediaParams{pace: w.Between(300*time.Millisecond, 2*time.Second), withoutFile: w.Intn(10), oldPeer: w.Chance(0.15)}
+	m := &mediaParams{pace: w.Between(300*time.Millisecond, 2*time.Second), withoutFile: w.Intn(10)}
+	w.mainline = w.Chance(0.15)
 	if w.Chance(0.2) {
 		m.permanent = 0.3
 	}
 	for i := range m.scrubEvery {
-		if w.Chance(0.5) && !m.oldPeer { // Beside an old peer a scrub is a verify, which takes many steps.
+		if w.Chance(0.5) && !w.mainline { // Beside DRBD a scrub is a verify, which takes many steps.
 			m.scrubEvery[i] = w.Between(5*time.Second, 20*time.Second)
 		}
 	}
-	if !m.oldPeer {
+	if !w.mainline {
 		p.version = [2]uint32{101, 101}
 	}
-	w.media, w.mainline = m, m.oldPeer && (w.Chance(0.5) || min(p.version[0], p.version[1]) < 101)
+	w.media = m
 }
 
 // scheduleMedia lets media faults and commands happen until the world becomes calm.
@@ -211,7 +211,7 @@ func (d *disk) examine(b uint64) {
 	case 3:
 		n.command(replica.ScrubCmd{Vol: nr, Stop: true}, nil)
 	default:
-		if !w.media.oldPeer || w.p.net.VerifyAlg != "" && w.Chance(0.2) {
+		if !w.mainline || w.p.net.VerifyAlg != "" && w.Chance(0.2) {
 			n.command(replica.ScrubCmd{Vol: nr, Limit: uint64(w.Intn(2)) * raisedLimit}, nil)
 		}
 	}
@@ -246,7 +246,7 @@ func (w *world) calmMedia() {
 		for _, v := range n.vols {
 			v.disk.losesWrites = 0
 			for _, x := range v.disk.defects {
-				if x.permanent = false; x.unreadable != 0 && (w.media.oldPeer || !w.p.disk.RepairErrors) {
+				if x.permanent = false; x.unreadable != 0 && (w.mainline || !w.p.disk.RepairErrors) {
 					x.unreadable, x.ended = 0, w.Now()
 				}
 			}

@@ -24,7 +24,7 @@ func mediaStory(kernelPeer bool, mutation func(*mutant)) *revertStory {
 		},
 	})
 	s := &revertStory{p: p, w: p.w}
-	s.w.media = &mediaParams{withoutFile: -1, oldPeer: kernelPeer}
+	s.w.media = &mediaParams{withoutFile: -1}
 	s.w.mainline, s.w.olderPeer = kernelPeer, kernelPeer
 	p.Calm()
 	p.Start(0)

@@ -15,7 +15,7 @@ func (w *world) finishMedia() {
 		return
 	}
 	w.calmMedia()
-	scrubs := w.media != nil && !w.media.oldPeer
+	scrubs := w.media != nil && !w.mainline
 	for _, v := range w.vols {
 		if w.Chance(0.5) { // Otherwise the scrub has to find the bad sectors.
 			v.accessBlocks(replica.Read, slices.DeleteFunc(v.damagedBlocks(), func(b uint64) bool { return !within(b, v.usable()) }))

@@ -109,8 +109,9 @@ func (w *world) tryConnect() {
 var olderPeerShare = 0.2
 
 // drawPeer decides whether both nodes use the current protocol. Only an older peer keeps the drawn version and features.
+// Unless it is mainline, it stands for a DRBD that flushes before it acknowledges a barrier.
 func (w *world) drawPeer() {
-	w.olderPeer = w.mainline || w.media != nil && w.media.oldPeer || sim.NewWorld(w.seed^0x01de7).Chance(olderPeerShare)
+	w.olderPeer = w.mainline || sim.NewWorld(w.seed^0x01de7).Chance(olderPeerShare)
 	if !w.olderPeer {
 		w.p.version = [2]uint32{wire.MaxVersion, wire.MaxVersion}
 		w.p.features = [2]wire.Feature{wire.AllFeatures, wire.AllFeatures}
@@ -119,12 +120,12 @@ func (w *world) drawPeer() {
 
 // connect makes a connection; each side hears of it in its own time.
 func (w *world) connect() {
-	d, err := wire.Agree(wire.Features{Min: 86, Max: w.nodes[0].version, Flags: w.nodes[0].features, Ordered: !w.mainline},
-		wire.Features{Min: 86, Max: w.nodes[1].version, Flags: w.nodes[1].features, Ordered: true})
+	d, err := wire.Agree(wire.Features{Min: 86, Max: w.nodes[0].version, Flags: w.nodes[0].features},
+		wire.Features{Min: 86, Max: w.nodes[1].version, Flags: w.nodes[1].features})
 	if err != nil {
 		panic(err)
 	}
-	d.Confirms, d.Images = !w.olderPeer, w.seed%8 != 0 // Those seeds have a peer of 0.3.0, and revert no disk.
+	d.Ordered, d.Confirms = !w.mainline, !w.olderPeer
 	if !w.calm && w.outside == nil && w.Chance(0.01) {
 		n := w.nodes[w.Intn(2)]
 		n.dial = nil
@@ -196,7 +197,7 @@ func (e *end) send(a replica.Send) {
 	}
 	if a.Cmd == wire.CmdMedia {
 		x.missed = e.n.vols[a.Vol].disk.missedBy(a.Extra)
-		if w.mainline || w.media != nil && w.media.oldPeer {
+		if w.mainline {
 			w.fail("wire", "%s: %s for a peer that does not know it", e.n, a.Cmd)
 		}
 	}
@@ -376,10 +377,6 @@ func (l *link) receive(x *parcel) {
 			p.Digest = rest[:plan.Digest]
 		}
 		p.Payload = rest[plan.Digest:]
-	}
-	if u, ok := body.(wire.UUIDs); ok && w.media != nil && w.media.oldPeer {
-		u.Flags &^= wire.UUIDMedia
-		p.Body = u
 	}
 	if x.missed != nil {
 		e.n.vols[p.Vol].disk.defect(x.missed.nr).missed = &x.missed.content
