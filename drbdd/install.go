@@ -7,7 +7,6 @@ import (
 	"example.org/classicha.git/drbdd/daemon"
 	"example.org/classicha.git/etc"
 	"example.org/classicha.git/internal/install"
-	"example.org/classicha.git/internal/release"
 	"example.org/classicha.git/internal/running"
 )
 
@@ -65,14 +64,10 @@ func daemonPID() int { return daemon.MachineSettings().Running() }
 
 // restartAdvice says how to replace the running daemon with this program. It is empty if no daemon runs.
 func restartAdvice() string {
-	pid := daemonPID()
-	if pid == 0 {
+	if daemonPID() == 0 {
 		return ""
 	}
-	r := running.Restart{
-		Daemon: "drbdd", Running: running.Daemon{Name: "drbdd", PID: pid}.Version(), Installed: release.Version,
-		Kernel: running.Kernel(), Systemd: install.Systemd(),
-	}
+	r := running.Restart{Daemon: "drbdd", Systemd: install.Systemd()}
 	return "To replace the running drbdd: " + r.Advice() + ".\n"
 }
 

@@ -26,18 +26,6 @@ func TestScrubOverdue(t *testing.T) {
 	}
 }
 
-// The state of an earlier release does not say whether on-io-error detach was set.
-func TestUpgradeKeepsOnIOError(t *testing.T) {
-	for _, current := range []bool{false, true} {
-		s, disk := testServer(t), image(t, 4<<20)
-		resourceWithMinor(t, s, "r0", 0)
-		s.restoreDisk(s.minor(0), savedVolume{Lower: disk, Meta: disk, Index: "internal", KeepsDetach: current})
-		if v := s.resource("r0").describe().View.Volumes[0]; !v.HasDisk || v.Options.RepairErrors != current {
-			t.Errorf("KeepsDetach %v gives %+v", current, v.Options)
-		}
-	}
-}
-
 // A write that reached the disk after the known chunks were saved would later look like bit rot.
 func TestNoWriteFollowsTheSavedChecksums(t *testing.T) {
 	s, disk := testServer(t), image(t, 4<<20)

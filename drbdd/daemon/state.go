@@ -8,9 +8,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/control/options"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/infile"
@@ -41,7 +39,7 @@ type savedVolume struct {
 	Exposed            uint64            `json:",omitempty"` // UUID of the data that applications saw
 	DeviceUUID         uint64            `json:",omitempty"`
 	Evicted            *evictedDisk      `json:",omitempty"`
-	// KeepsDetach is false for earlier releases, whose Options omit an explicit on-io-error detach.
+	// KeepsDetach is always true. Without it, drbdd 0.6.0 would stop repairing bad sectors after a downgrade.
 	KeepsDetach bool `json:",omitempty"`
 }
 
@@ -158,16 +156,6 @@ func (s *Server) restore() {
 
 // restoreDisk attaches the predecessor's disk. With evict-after, a disk that does not work now is readmitted later.
 func (s *Server) restoreDisk(v *volume, y savedVolume) {
-	if !y.KeepsDetach { // Errors are handled as before the upgrade, until drbdadm reads drbd.conf again.
-		detach := map[string]string{"on-io-error": "detach"}
-		if y.Lower != "" && y.Options["on-io-error"] == "" {
-			s.logf(replica.Notice, v, "to enable the repair of bad sectors after this upgrade, run drbdadm adjust %s", v.r.name)
-		}
-		y.Options = options.Merge(config.SectionDisk, detach, y.Options, false)
-		if y.Evicted != nil {
-			y.Evicted.Options = options.Merge(config.SectionDisk, detach, y.Evicted.Options, false)
-		}
-	}
 	if y.Lower != "" {
 		a := s.attach(s.ctx, v, control.Request{Args: []string{y.Lower, y.Meta, y.Index}, Options: y.Options})
 		if s.must(v.r.name, "attach", a); succeeded(a) {

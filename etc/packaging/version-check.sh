@@ -11,8 +11,6 @@ fail() {
 
 git cat-file -e "$commit^{commit}" 2>/dev/null || fail "this clone does not have the released commit $commit; run: git fetch --unshallow"
 released=$(git show "$commit:internal/release/release.go" | sed -n 's/^var Version = "\([0-9].*\)"$/\1/p')
-# Version 0.1.0 had its number in the Makefile.
-[ -n "$released" ] || released=$(git show "$commit:Makefile" | sed -n 's/^VERSION = //p')
 
 for v in "$version" "$released"; do
 	echo "$v" | grep -Eqx '[0-9]+\.[0-9]+\.[0-9]+' || fail "cannot compare \"$version\" with the released \"$released\": both must be MAJOR.MINOR.PATCH"

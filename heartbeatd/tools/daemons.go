@@ -63,7 +63,7 @@ func withRemedies(list []pendingRestart, v cluster.View) []pendingRestart {
 	idle := v.Holds == "none" && v.Stable && !v.Maintenance && !slices.ContainsFunc(v.Groups, func(g cluster.GroupView) bool { return g.Owner == v.Node })
 	list = slices.Clone(list)
 	for i, p := range list {
-		r := running.Restart{Daemon: p.Daemon, Running: p.Running, Installed: p.Installed, Kernel: running.Kernel(), Systemd: install.Systemd(), Idle: idle}
+		r := running.Restart{Daemon: p.Daemon, Systemd: install.Systemd(), Idle: idle}
 		list[i].Remedy = r.Advice() + "; see Upgrade in how-to/install.md"
 	}
 	return list

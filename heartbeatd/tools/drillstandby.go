@@ -55,7 +55,7 @@ func (d *drill) onStandby(v cluster.View, places CheckPlaces, options []string) 
 	if why := drillstate.Obstacle(&v, group); why != "" {
 		return s.end(drillstate.Result{Outcome: drillstate.NotRun, Reason: why})
 	}
-	_ = ctl.Do(d.ctx, d.socket, nil, "yield-drill") // An older daemon does not know this request.
+	_ = ctl.Do(d.ctx, d.socket, nil, "yield-drill")
 	s.show(fmt.Sprintf("Standby drill of %s on %s; the service stays on %s.", label, v.Node, v.Groups[group].Owner))
 	previous, _ := shown.Load()
 	r := s.perform(group, previous)

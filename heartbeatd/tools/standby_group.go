@@ -13,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/internal/redact"
 )
 
 // namesGroup reports whether the arguments of hb_standby or hb_takeover are meant as the name of a group.
@@ -30,15 +29,13 @@ func moveGroup(request switchover, word string, stdout, stderr io.Writer) int {
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
 		return fail(stderr, command, errors.New("heartbeat does not answer on this node; it may be hung, see hb mon on the peer"))
 	}
-	group := 0
 	if err == nil {
-		group, err = overview.FindGroup(v.Groups, publicName(word))
+		_, err = overview.FindGroup(v.Groups, publicName(word))
 	}
 	if err != nil {
 		classArgument(request.command, []string{publicName(word)}, stdout, stderr)
 		return fail(stderr, command, err)
 	}
-	word = plainestWord(v.Groups, group, word)
 	if err := request.check(publicName(word), stderr); err != nil {
 		return fail(stderr, command, err)
 	}
@@ -57,17 +54,6 @@ func requestMove(ctx context.Context, socket, group string, here bool) error {
 		direction = "here"
 	}
 	return ctl.Do(ctx, socket, nil, "move", direction, group)
-}
-
-// plainestWord prefers the words for a group that a running daemon of an older release knows too.
-func plainestWord(groups []cluster.GroupView, group int, typed string) string {
-	g := groups[group]
-	for _, word := range []string{g.Name, g.Key, g.Home + "/" + g.Key} {
-		if i, err := overview.FindGroup(groups, word); err == nil && i == group && !strings.Contains(word, redact.Mark) {
-			return word
-		}
-	}
-	return typed
 }
 
 func groupLabels(v *cluster.View) string {

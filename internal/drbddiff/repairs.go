@@ -6,7 +6,7 @@ import (
 )
 
 // Repairs reports whether applying the disk options would enable or disable the repair of bad sectors on a minor.
-// Options cannot tell, because DRBD and earlier releases of drbdd do not show an explicit on-io-error detach.
+// Options cannot tell, because DRBD does not show an explicit on-io-error detach.
 func Repairs(conf []config.Option, state control.Resource, minor int) (enable, disable bool) {
 	_, explicit := config.Last(conf, "on-io-error")
 	for i, v := range state.View.Volumes {

@@ -49,8 +49,7 @@ func newProject(t *testing.T) project {
 	if out, err := p.run(`
 		git init -q; git config user.name test; git config user.email test@localhost
 		mkdir -p internal/release
-		echo 'var Version = "devel"' >internal/release/release.go
-		echo 'VERSION = 0.1.0' >Makefile
+		echo 'var Version = "0.1.0"' >internal/release/release.go
 		git add .; git commit -qm old
 
 		tar -C "$1" -cf - .gitattributes go.mod internal/release/release.go etc/packaging | tar -xf -

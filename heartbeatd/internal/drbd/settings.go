@@ -70,37 +70,6 @@ func Unapplied(ctx context.Context, c *config.Config) (found config.Findings) {
 	for _, d := range differences(c.HA.Node, drbdenv.MainFile(), uses, answer.Resources) {
 		found = append(found, config.Finding{Level: config.Warn, Stage: config.StageCheck, Text: d.text, Remedy: d.remedy})
 	}
-	return append(found, withoutRepairs(c.HA.Node, drbdenv.MainFile(), answer.Resources)...)
-}
-
-// Outdated returns the findings about mirrors that lack a protection until they are adjusted. They cause no warning,
-// because every upgraded node has them.
-func Outdated(ctx context.Context, node string) config.Findings {
-	answer, _ := askDrbdd(ctx)
-	return withoutRepairs(node, drbdenv.MainFile(), answer.Resources)
-}
-
-// withoutRepairs finds the mirrors that still have the on-io-error with which drbdd 0.1.0 attached them.
-func withoutRepairs(node, file string, running []control.Resource) (found config.Findings) {
-	if len(running) == 0 {
-		return nil
-	}
-	conf, findings := drbdenv.Load(file, nil, drbdenv.System())
-	if conf == nil || len(findings.AtLeast(drbdconf.Error)) > 0 {
-		return nil
-	}
-	for _, state := range running {
-		r := conf.Resource(state.View.Name)
-		if r == nil || r.Me == nil || !slices.ContainsFunc(r.Me.Volumes, func(v *drbdconf.Volume) bool {
-			enable, _ := drbddiff.Repairs(conf.DiskOptions(r, v), state, v.Minor)
-			return enable
-		}) {
-			continue
-		}
-		found = append(found, config.Finding{Level: config.Info, Stage: config.StageCheck, Pos: config.Pos{File: config.FaultsTopic},
-			Text:   fmt.Sprintf("on %s: %s runs with an on-io-error that drbd.conf does not have, so bad sectors are not repaired", node, r.Name),
-			Remedy: fmt.Sprintf(`run "hb tune", or "drbdadm adjust %s" on %s`, r.Name, node)})
-	}
 	return found
 }
 

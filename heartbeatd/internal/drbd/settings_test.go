@@ -50,24 +50,6 @@ func TestDifferencesFromDrbdConf(t *testing.T) {
 	}
 }
 
-func TestUpgradedMirrorRepairsNothing(t *testing.T) {
-	t.Setenv("__DRBD_NODE__", "a")
-	file := filepath.Join(t.TempDir(), "drbd.conf")
-	for _, c := range []struct {
-		option, running string
-		want            int
-	}{{"", "detach", 1}, {"", "", 0}, {"on-io-error detach;", "detach", 0}} {
-		if err := os.WriteFile(file, []byte(strings.Replace(appliedConf, "c-max-rate 1M;", c.option, 1)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		running := control.Resource{View: replica.View{Name: "r0", Volumes: []replica.VolumeView{{}}},
-			Volumes: []control.Volume{{Options: map[string]string{"on-io-error": c.running}}}}
-		if got := withoutRepairs("a", file, []control.Resource{running}); len(got) != c.want {
-			t.Errorf("%+v: got %v", c, got)
-		}
-	}
-}
-
 func TestKeyTroubles(t *testing.T) {
 	now := time.Now()
 	for c, want := range map[control.Certificates]string{

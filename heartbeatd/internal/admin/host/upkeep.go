@@ -9,7 +9,6 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/internal/backup/job"
-	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	cause "example.org/classicha.git/heartbeatd/internal/status/overview/local"
@@ -67,26 +66,10 @@ func (l *local) Status(ctx context.Context) overview.Status {
 		if l.IsRoot() {
 			v.Health = new(health.WithoutInterruption(v))
 		}
-		s := overview.Of(v)
-		s.Notes = append(s.Notes, outdatedMirrors(ctx, v.Node)...)
-		return s
+		return overview.Of(v)
 	}
 	why := cause.Cause(err, config.ControlSocket, l.dir)
 	return overview.Unknown(why.Subject, time.Now(), why)
-}
-
-// outdatedMirrors gives up soon, because drbdd or the disk with drbd.conf may hang.
-func outdatedMirrors(ctx context.Context, node string) (notes []string) {
-	result := make(chan config.Findings, 1)
-	go func() { result <- drbd.Outdated(ctx, node) }()
-	select {
-	case found := <-result:
-		for _, f := range found {
-			notes = append(notes, "Not yet applied "+f.Text+"; "+f.Remedy)
-		}
-	case <-time.After(time.Second):
-	}
-	return notes
 }
 
 func (l *local) IsRoot() bool { return IsRoot() }

@@ -94,7 +94,7 @@ func (c *Cluster) createMetadata(ctx context.Context, n int, size int64) error {
 }
 
 // AddDrbddSettings gives a host those evict-after and scrub lines of wanted for which it has none of its own. It leaves
-// out what an older drbdd would refuse to start with. drbdd reads a scrub line when the resource comes up, but needs a
+// them out if the host has the kernel's DRBD. drbdd reads a scrub line when the resource comes up, but needs a
 // restart for evict-after, which is therefore left out while a resource is up.
 func AddDrbddSettings(ctx context.Context, s *run.Session, node string, wanted storage.DrbddSettings) error {
 	h := s.On(node)

@@ -60,12 +60,9 @@ func (r *Relay) Merge(v *cluster.View) {
 		}
 	}
 	for i, t := range slices.Backward(v.Troubles) {
-		switch w := slices.Index(v.Warnings, t.Node+": "+t.Text); {
-		case w < 0: // This node has worded it.
-		case seenLocally(v, t):
+		// Without such a warning, this node has worded the trouble itself.
+		if w := slices.Index(v.Warnings, t.Node+": "+t.Text); w >= 0 && seenLocally(v, t) {
 			v.Troubles, v.Warnings = slices.Delete(v.Troubles, i, i+1), slices.Delete(v.Warnings, w, w+1)
-		case t.Kind == "": // Release 0.1.0 writes "here" and "this disk", so the reader needs the name of the node.
-			v.Troubles[i].Text = v.Warnings[w]
 		}
 	}
 }

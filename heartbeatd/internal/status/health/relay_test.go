@@ -53,13 +53,11 @@ func TestWarningOfOneNodeIsShownOnceOnEach(t *testing.T) {
 
 func TestTextsOfThePeerAreNotRewritten(t *testing.T) {
 	const text = "the peer is unknown here, see this host's log"
-	for kind, want := range map[string]string{"service_failed": text, "": "b: " + text} {
-		v := healthy()
-		addTrouble(&v, "b", cluster.Trouble{Kind: kind, Text: text})
-		new(Relay).Merge(&v)
-		if got := Of(v); len(got.Problems) != 1 || got.Problems[0].Text != want || !strings.HasPrefix(got.Summary, want) {
-			t.Errorf("got %+v, want %q", got, want)
-		}
+	v := healthy()
+	addTrouble(&v, "b", cluster.Trouble{Kind: "service_failed", Text: text})
+	new(Relay).Merge(&v)
+	if got := Of(v); len(got.Problems) != 1 || got.Problems[0].Text != text || !strings.HasPrefix(got.Summary, text) {
+		t.Errorf("got %+v, want %q", got, text)
 	}
 }
 

@@ -37,7 +37,7 @@ func Rank(severity string) int {
 	return Rank(Warning)
 }
 
-// Of returns the verdict that the daemon has put into v. A daemon of an earlier release sends none, so Of makes one.
+// Of returns the verdict that the daemon has put into v. If there is none, as in a View of the core, Of makes one.
 func Of(v cluster.View) cluster.Health {
 	if v.Health != nil {
 		return *v.Health
@@ -173,8 +173,8 @@ func (j *judge) warnings() {
 	}
 }
 
-// identify returns the kind and subject of a trouble. One that has no kind, as from a node of an earlier release, is
-// identified by its text without the numbers, which change while it lasts.
+// identify returns the kind and subject of a trouble. One that has no valid kind is identified by its text
+// without the numbers, which change while it lasts.
 func identify(t cluster.Trouble) (kind, subject string) {
 	if cmp.Or(t.Kind, cluster.KindOther) != cluster.KindOther {
 		return t.Kind, t.Subject

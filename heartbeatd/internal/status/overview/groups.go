@@ -162,8 +162,6 @@ func (f *facts) interrupts(p cluster.Problem, g cluster.GroupView) bool {
 		return slices.Contains(virtualIPs(g), p.Subject)
 	case "announce_failed":
 		return f.announces(g, p)
-	case cluster.KindOther: // A node of an earlier release sends only a text, which may be about any of its groups.
-		return p.Node == g.Owner
 	}
 	return f.group(p.Subject).Key == g.Key && !problem.Of(p.Kind).Is(problem.Elsewhere)
 }

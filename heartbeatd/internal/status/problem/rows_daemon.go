@@ -123,6 +123,6 @@ Run \fBhb mon\fR on that peer to see them all.`,
 	{
 		Kind: "other", Severity: Warning, Runbook: "other-problems",
 		Next:   []Step{remedy, {Text: "To check the nodes and their configuration", Command: "hb check --peer=all"}},
-		Manual: "The problem has no kind, for example because it comes from a node with heartbeatd 0.1.0.",
+		Manual: "The problem has no valid kind.",
 	},
 }

@@ -19,7 +19,7 @@ type Trouble struct {
 	// Relayed is set if Node found the problem itself, and sends alerts for the problems that it finds.
 	Relayed bool `json:"-"`
 
-	// These are the parts of Text, in its order. All are empty if it has only one part, or comes from an older release.
+	// These are the parts of Text, in its order. All are empty if it has only one part.
 	Fact   string `json:"fact,omitempty"`   // This says what is wrong, in our own words.
 	Output string `json:"output,omitempty"` // This continues Fact with a program's words, or with a list of names.
 	Remedy string `json:"remedy,omitempty"`

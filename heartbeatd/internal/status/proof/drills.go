@@ -10,7 +10,7 @@ import (
 	"example.org/classicha.git/internal/wording"
 )
 
-// drillFacts are what the nodes exchange for the standby drills of a group. Each is a field that older releases ignore.
+// drillFacts are what the nodes exchange for the standby drills of a group.
 type drillFacts struct {
 	settings uint32    // cSTAMP covers the settings in the owner's file systems.
 	verb     bool      // v says that a verb of hb runs on the node.

@@ -24,7 +24,7 @@ const (
 // Kind is that of the problem.
 const Kind = "service_left_stopped"
 
-// Note is stored. An older release ignores it.
+// Note is stored.
 type Note struct {
 	Name      string   // Messages use this name of the service.
 	Resources []string // The service works if all of these run.
