@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/testkit"
 
 	"go.uber.org/goleak"
 )
@@ -232,4 +233,12 @@ func TestEncryptSendsNoClearText(t *testing.T) {
 			t.Fatalf("request %d to a silent witness is %q: %v", count, buf[:n], err)
 		}
 	}
+}
+
+func TestTheVoteOfEachReleaseIsRead(t *testing.T) {
+	testkit.EachRelease(t, func(t *testing.T, _, dir string) {
+		if holder, err := readHolder(dir + "/witness/linux-ha"); holder != "serv-a" || err != nil {
+			t.Errorf("the vote is with %q: %v", holder, err)
+		}
+	})
 }

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -98,6 +99,32 @@ func FuzzArchive(f *testing.F) {
 			if !filepath.IsAbs(c.Path) {
 				t.Errorf("%q would be restored", c.Path)
 			}
+		}
+	})
+}
+
+func TestTheHistoryOfEachReleaseIsRead(t *testing.T) {
+	testkit.EachRelease(t, func(t *testing.T, version, dir string) {
+		if version == "0.1.0" { // It has no verbs.
+			return
+		}
+		changes, texts := os.DirFS(dir+"/heartbeat/changes"), map[string]string{}
+		if err := fs.WalkDir(changes, ".", func(name string, entry fs.DirEntry, err error) error {
+			if err == nil && !entry.IsDir() {
+				var data []byte
+				data, err = fs.ReadFile(changes, name)
+				texts[name] = string(data)
+			}
+			return err
+		}); err != nil {
+			t.Fatal(err)
+		}
+		h := parseHistory(texts)
+		if len(h) != 1 || h[0].Phase != applied || h[0].Options.Inverse != "" {
+			t.Fatalf("read %+v", h)
+		}
+		if old, next := h[0].old["serv-b"][ext], h[0].next["serv-b"][ext]; next != old+"backup drbddisk::r0 every=24h /bin/true\n" {
+			t.Errorf("the change leads from %q to %q", old, next)
 		}
 	})
 }
