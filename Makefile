@@ -57,7 +57,7 @@ GATE    = 'version-check vet lint compile-gate | needs' unit sim-arbiter 'e2e-pa
 PREPARE = 'stores needs needs-debian-12 compile-system'
 LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 	'interop interop-config | e2e-drbd' 'e2e-heartbeat | unit-tools' 'guides databases changes | life' \
-	'upgrade upgrade-previous recipe-postgresql | units recipe-runbook' \
+	'upgrade recipe-postgresql | units recipe-runbook' \
 	'availability-sample availability-bucket | recipe-backup recipe-bucket recipe-web' \
 	browser e2e-busy race campaign-sample vm-sample kernel-alone kernel-peer
 
@@ -355,17 +355,10 @@ KERNEL_TESTS = InitialSync|Verify|Overwritten|Ublk|$(KERNEL_ALONE)
 kernel-subset:
 	$(SYSTEM) INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test($(KERNEL_TESTS))$$' ./tests/kernel
 
-# These releases are tested besides RELEASED. PREVIOUS has 0.4.0 to 0.2.0, and OLDER is the last build of 0.1.0. EARLY has no encryption,
-# snapshots, per-group failover or undecided blocks.
-PREVIOUS = 6c80787837665a14428c7722b72e7cede926bcfc 7f2e1ecb036b7a0bb9d80373597f0a2b811c7c0b 72f5c8ee2c342fc51059e0f18c4a4b03f7a03732
-OLDER    = 59d8a0e86bc4598b91b7c5b17a3ee92a22fa1aeb
-EARLY    = 0e8be240d667c873b9bdf2767212cbf7bfd45b3b
-releases = $(SYSTEM) tests/upgrade.sh HB_RELEASE=$1 HB_RELEASE_PACKAGES=$1 HB_OLDER_RELEASE=$(OLDER) HB_OLDER_RELEASE_PACKAGES=$(OLDER) HB_EARLY_RELEASE=$(EARLY) --
-UPGRADE  = INSTALL_SYSTEMD=1 $(GOTEST) -timeout 15m -v -run '$(or $(ONLY),^TestRelease)' ./tests/interop ./tests/install ./tests/drbd/e2e
+# upgrade: the last release and this tree form one cluster, and apt upgrades its packages on a running pair and goes back.
+LAST_RELEASE = $(SYSTEM) tests/upgrade.sh HB_RELEASE=$(RELEASED) HB_RELEASE_PACKAGES=$(RELEASED) --
 upgrade:
-	$(call releases,$(RELEASED)) $(UPGRADE)
-upgrade-previous:
-	for commit in $(PREVIOUS); do $(call releases,$$commit) $(UPGRADE) -skip 'Older|Early|With|Invalidates' || exit; done
+	$(LAST_RELEASE) INSTALL_SYSTEMD=1 $(GOTEST) -timeout 15m -v -run '$(or $(ONLY),^TestRelease)' ./tests/interop ./tests/install ./tests/drbd/e2e
 release-sample:
 	$(SYSTEM) tests/upgrade.sh HB_RELEASE=$(RELEASED) -- $(call named,TestRelease TestReleaseUpgrade) -p 1 ./tests/interop ./tests/drbd/e2e
 
@@ -404,8 +397,7 @@ compile-gate: compile
 compile-system: compile
 	$(MAKE) packages FORMATS=deb
 	$(SYSTEM) tests/race.sh compile
-	$(call releases,$(RELEASED)) true
-	for commit in $(PREVIOUS); do $(call releases,$$commit) true || exit; done
+	$(LAST_RELEASE) true
 recipe-postgresql:
 	$(MAKE) recipes ONLY=postgresql
 recipe-web:

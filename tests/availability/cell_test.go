@@ -75,7 +75,6 @@ func (c *cluster) measure(r *result) {
 	// drbdd evicts sooner and for longer after an earlier eviction. These commands make each cell a first fault.
 	must(c.t, c.onBoth(func(m *machines.Machine) error { return shell(m, "drbdadm net-options r0 && drbdadm disk-options r0") }))
 	c.inPair = r.second != nil
-	c.assignRoles(r.setup)
 	t := &trial{cluster: c, result: r, wasActive: c.owners()[0], recorded: time.Now()}
 	defer t.finish(time.Now())
 

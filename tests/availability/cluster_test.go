@@ -15,22 +15,18 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"example.org/classicha.git/internal/s3test"
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
 )
 
-// setup is F, W, FW, B (a bucket), BP (a bucket behind a proxy that loses, delays and repeats requests), or WT (W, created
-// with olderRelease, upgraded, and tuned). WOA and WOS are W with mixedRelease on the active node or on the standby.
+// setup is F, W, FW, B (a bucket), or BP (a bucket behind a proxy that loses, delays and repeats requests).
 // FC is F with method=cycle. The suffix -fast stands for hb tune --timings=fast, and -slow for the slowest store that works.
 type setup string
 
-var allSetups = []setup{"F", "W", "FW", "B", "BP", "WT", "WOA", "WOS", "FC", "F-fast", "W-fast", "FW-fast", "B-slow"}
+var allSetups = []setup{"F", "W", "FW", "B", "BP", "FC", "F-fast", "W-fast", "FW-fast", "B-slow"}
 
 func (s setup) hasFencing() bool { return strings.Contains(string(s), "F") }
 func (s setup) hasWitness() bool { return strings.Contains(string(s), "W") }
 func (s setup) hasBucket() bool  { return strings.Contains(string(s), "B") }
-func (s setup) isTuned() bool    { return strings.Contains(string(s), "T") }
-func (s setup) isMixed() bool    { return strings.Contains(string(s), "O") }
 func (s setup) hasVote() bool    { return s.hasWitness() || s.hasBucket() }
 
 // cluster is a site that runs the PostgreSQL recipe, and its client.
@@ -128,14 +124,6 @@ func (c *cluster) install(s setup) {
 	c.run("serv-a", "ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519")
 	c.run("client", "ssh serv-a cat .ssh/id_ed25519.pub | ssh serv-b tee -a .ssh/authorized_keys")
 	c.run("serv-a", "ssh -o StrictHostKeyChecking=accept-new serv-b hostname")
-	if s.firstRelease() != "" {
-		c.installAndUpgrade(s)
-		return
-	}
-	if shell(c.Machine("serv-a"), "command -v hb") != nil { // COMMIT names a release without the verbs.
-		c.installAtOnce(s)
-		return
-	}
 	c.run("serv-a", s.initCommand())
 	if s.hasWitness() {
 		c.run("client", "ssh serv-a cat .ssh/id_ed25519.pub | ssh witness tee -a .ssh/authorized_keys")
@@ -166,46 +154,6 @@ func (c *cluster) tuneToFast() {
 
 const witnessAddress = "203.0.113.101"
 
-// installAtOnce names the witness in the options of hb_init.
-func (c *cluster) installAtOnce(s setup) {
-	command := s.initCommand()
-	if s.hasWitness() {
-		command += " --witness=" + witnessAddress
-		c.run("serv-a", command+" || test -e /etc/ha.d/authkeys") // hb_init stops, because the witness lacks the secret.
-		c.run("witness", `install -d -m 700 /etc/ha.d/witness/linux-ha
-			scp serv-a:/etc/ha.d/authkeys /etc/ha.d/witness/linux-ha/authkeys
-			systemctl enable --now heartbeat-witness`)
-	}
-	c.run("serv-a", command)
-}
-
-const (
-	olderRelease = "59d8a0e86bc4598b91b7c5b17a3ee92a22fa1aeb" // the last build of 0.1.0
-	mixedRelease = "6c80787837665a14428c7722b72e7cede926bcfc" // 0.4.0
-)
-
-// firstRelease returns the commit whose packages create the cluster, or "" for the packages under test.
-func (s setup) firstRelease() string {
-	switch {
-	case s.isTuned():
-		return olderRelease
-	case s.isMixed():
-		return mixedRelease
-	}
-	return ""
-}
-
-// assignRoles gives the older node of a mixed pair, which is serv-a, the role that the setup names.
-func (c *cluster) assignRoles(s setup) {
-	owner := c.owners()[0]
-	if !s.isMixed() || (owner.Name() == "serv-a") == (s == "WOA") {
-		return
-	}
-	c.run(owner.Name(), "hb_standby")
-	must(c.t, testkit.Wait(time.Minute, "the switchover", func() bool { return c.peer(owner).HasAddress(virtualIP) }))
-	must(c.t, c.restore())
-}
-
 // addPackages puts packages into a directory of the image.
 func addPackages(t *testing.T, image *machines.System, dir string, debs []string) {
 	t.Helper()
@@ -215,26 +163,6 @@ func addPackages(t *testing.T, image *machines.System, dir string, debs []string
 		must(t, err)
 		image.Write(path.Join(dir, path.Base(deb)), string(data), 0o644)
 	}
-}
-
-// installAndUpgrade creates the cluster with an earlier release, and upgrades it as docs/how-to/install.md says.
-func (c *cluster) installAndUpgrade(s setup) {
-	const awaitOK = "\ntimeout 120 sh -c 'until " + isOK + " && drbdadm dstate r0 | grep -q UpToDate/UpToDate; do sleep 1; done'"
-	for _, node := range c.Nodes() {
-		c.run(node.Name(), "apt-get -qy --allow-downgrades install /var/tmp/"+s.firstRelease()+"/*.deb")
-	}
-	c.installAtOnce(s)
-	for _, node := range []string{"serv-b", "serv-a"} {
-		c.run(node, "apt-get -qy install /var/tmp/current/*.deb"+awaitOK)
-		if node == "serv-a" {
-			c.run(node, "hb_standby\ntimeout 120 sh -c 'until drbdadm role r0 | grep -q Secondary/Primary; do sleep 1; done'"+awaitOK)
-		}
-		c.run(node, "systemctl restart drbdd\nsystemctl restart heartbeat"+awaitOK)
-		if s.isMixed() {
-			return
-		}
-	}
-	c.run("serv-a", "hb tune -y\nhb tune -y | grep 'nothing to change'\n! hb check --peer=all | grep 'hb tune'")
 }
 
 const (

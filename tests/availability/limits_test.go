@@ -51,8 +51,6 @@ func (c cell) exempt() bool {
 		return true
 	case c.is("fs-full"): // Both copies are full.
 		return true
-	case c.setup == "WOA" && c.role == active && c.is("controller-error", "controller-hang"): // That release never gives way.
-		return true
 	case c.state.lacks == management && (c.role == active || strings.HasPrefix(c.name, "site-")): // The operator has forbidden any start.
 		return true
 	case c.needsStandby() && (c.state.lacks == aCopy || c.state.lacks == aLink): // The standby lacks the data, the clients or any proof.

@@ -31,14 +31,7 @@ func TestAvailability(t *testing.T) {
 		results = append(results, &result{cell: c})
 	}
 	count := number(t, cmp.Or(option("LABS"), "3"))
-	debs := machines.BuildPackages(t, option("COMMIT"))
-	image := newImage(t, debs)
-	for _, commit := range []string{olderRelease, mixedRelease} {
-		if slices.ContainsFunc(results, func(r *result) bool { return r.setup.firstRelease() == commit }) {
-			addPackages(t, image, "/var/tmp/"+commit, machines.BuildPackages(t, commit))
-			addPackages(t, image, "/var/tmp/current", debs)
-		}
-	}
+	image := newImage(t, machines.BuildPackages(t, option("COMMIT")))
 	var labs sync.WaitGroup
 	work := newQueue(results)
 	for range count {
@@ -89,7 +82,7 @@ func number(t *testing.T, text string) int {
 func selectCells(t *testing.T) (cells []cell) {
 	t.Helper()
 	var setups []setup
-	for name := range strings.SplitSeq(cmp.Or(option("SETUP"), "F,W,FW,B,BP,WT,WOA,WOS"), ",") {
+	for name := range strings.SplitSeq(cmp.Or(option("SETUP"), "F,W,FW,B,BP"), ",") {
 		if !slices.Contains(allSetups, setup(name)) {
 			t.Fatalf("SETUP: unknown setup %q; the setups are %v", name, allSetups)
 		}

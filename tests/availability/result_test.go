@@ -105,7 +105,6 @@ func TestVerdict(t *testing.T) {
 		{result{cell: cell{fault: switchOutage("switch", 9, nil)}, complete: true, resumed: true, failover: true}, "FAILOVER"},
 		{result{cell: cords("W", active), complete: true, resumed: true, failover: true, outage: 46 * time.Second}, "TOO LONG"},
 		{result{cell: cords("B", active), complete: true, resumed: true, failover: true, outage: 9 * time.Second}, "ok"},
-		{result{cell: cords("WOA", active), complete: true, resumed: true, outage: 25 * time.Second}, "ok"},
 	} {
 		if got, _ := c.result.verdict(); got != c.want {
 			t.Errorf("got %s, want the verdict %s", c.result.row(), c.want)

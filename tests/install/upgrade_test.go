@@ -14,14 +14,10 @@ import (
 
 // TestReleasePackages sets up a PostgreSQL pair with the released packages, upgrades it as docs/how-to/install.md
 // says, and goes back. The database must accept a new row after every step, and still have all earlier rows.
-func TestReleasePackages(t *testing.T) { upgradePackages(t, "HB_RELEASE_PACKAGES") }
-
-func TestReleaseOlderPackages(t *testing.T) { upgradePackages(t, "HB_OLDER_RELEASE_PACKAGES") }
-
-func upgradePackages(t *testing.T, variable string) {
-	dir := os.Getenv(variable)
+func TestReleasePackages(t *testing.T) {
+	dir := os.Getenv("HB_RELEASE_PACKAGES")
 	if dir == "" {
-		t.Skip(variable + " names no directory with released packages; make upgrade sets it")
+		t.Skip("HB_RELEASE_PACKAGES names no directory with released packages; make upgrade sets it")
 	}
 	needSystemd(t)
 	oldDebs, _ := filepath.Glob(dir + "/*.deb")
@@ -41,10 +37,7 @@ func upgradePackages(t *testing.T, variable string) {
 		su postgres -c 'psql -c "create table steps (n int)"'
 		`+initCommand, 0, "")
 	u.checkService()
-	checkRecords := func() {}
-	if oldVersion != "0.1.0" {
-		checkRecords = u.makeRecords()
-	}
+	checkRecords := u.makeRecords()
 
 	for _, node := range []string{"serv-b", "serv-a"} {
 		u.install(node, "upgrade", newDebs)

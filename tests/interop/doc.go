@@ -5,9 +5,7 @@
 //	go test ./tests/interop                      ours+real and real+ours
 //	HB_ROLES=real,real go test ./tests/interop   proves the tests themselves
 //	HB_LOGS=/some/dir                            keeps the logs of failed tests there
-//	HB_EARLY_RELEASE=/some/dir                   like HB_RELEASE, for the tests that need a release without newer features
-//	HB_OLDER_RELEASE=/some/dir                   like HB_RELEASE, for an older release
-//	HB_RELEASE=/some/dir                         an earlier release of ours, as "make install DESTDIR=/some/dir"
+//	HB_RELEASE=/some/dir                         our last release, as "make install DESTDIR=/some/dir"
 //	                                             of its sources leaves it: TestRelease, else skipped
 //
 //	test             what

@@ -20,11 +20,6 @@ func TestEncryptBesideHeartbeat(t *testing.T) {
 	downgradeWhileEncrypting(t, img)
 }
 
-func TestReleaseWithoutEncrypt(t *testing.T) {
-	t.Parallel()
-	downgradeWhileEncrypting(t, earlyRelease(t))
-}
-
 // downgradeWhileEncrypting replaces node2 by a program that cannot decrypt. The pair fails if a group ever runs twice.
 func downgradeWhileEncrypting(t *testing.T, old *lab.Image) {
 	p := pair.New(t, pair.Config{Roles: [2]string{"ours", "ours"}, Media: "all", Deadtime: "3", Initdead: "6",

@@ -15,16 +15,6 @@ func TestPerGroupBesideHeartbeat(t *testing.T) {
 	notEnforced(p, "node2 runs Heartbeat 3.0.6")
 }
 
-// TestReleaseWithoutPerGroup: the same beside the earlier release.
-func TestReleaseWithoutPerGroup(t *testing.T) {
-	t.Parallel()
-	old := earlyRelease(t)
-	p := pair.New(t, pair.Config{Roles: [2]string{"ours", "ours"}})
-	p.Cut(p.B)
-	p.B.SetImage(old)
-	notEnforced(p, "node2 does not have the setting, or runs an older release")
-}
-
 // notEnforced gives only node1 the setting. Switchover, failover and failback must work as they do without it.
 func notEnforced(p *pair.Pair, why string) {
 	p.T.Helper()

@@ -14,32 +14,12 @@ import (
 	"example.org/classicha.git/tests/lab/pair"
 )
 
-// release is the image of the last release.
+// release is the image of the last release. tests/upgrade.sh installs it.
 func release(t *testing.T) *lab.Image {
 	t.Helper()
-	return releaseIn(t, "HB_RELEASE")
-}
-
-// olderRelease is the image of an older release.
-func olderRelease(t *testing.T) *lab.Image {
-	t.Helper()
-	img := releaseIn(t, "HB_OLDER_RELEASE")
-	img.Name = "older"
-	return img
-}
-
-// earlyRelease is the image of a release without encryption and per-group failover.
-func earlyRelease(t *testing.T) *lab.Image {
-	t.Helper()
-	return releaseIn(t, "HB_EARLY_RELEASE")
-}
-
-// releaseIn returns the image in the directory that an environment variable names. tests/upgrade.sh installs it there.
-func releaseIn(t *testing.T, variable string) *lab.Image {
-	t.Helper()
-	root := os.Getenv(variable)
+	root := os.Getenv("HB_RELEASE")
 	if root == "" {
-		t.Skip(variable + " names no earlier release")
+		t.Skip("HB_RELEASE names no earlier release")
 	}
 	if why := pair.Missing(); why != "" {
 		t.Skip(why)
@@ -51,13 +31,9 @@ func releaseIn(t *testing.T, variable string) *lab.Image {
 // first, and neither finds fault with the other. What the earlier one left on its disk is read.
 func TestRelease(t *testing.T) {
 	t.Parallel()
-	releases := []*lab.Image{release(t), release(t)}
-	if os.Getenv("HB_OLDER_RELEASE") != "" {
-		releases = append(releases, olderRelease(t))
-	}
+	old := release(t)
 	for _, first := range []int{0, 1} {
-		for i, old := range releases {
-			is := i % 2
+		for is := range 2 {
 			t.Run(fmt.Sprintf("node%d is %s, node%d starts first", is+1, old.Name, first+1), func(t *testing.T) {
 				t.Parallel()
 				p := pair.New(t, pair.Config{Roles: [2]string{"ours", "ours"}})
@@ -118,15 +94,15 @@ func TestRelease(t *testing.T) {
 	}
 }
 
-// TestReleaseAmongThree: the same with three nodes, of which one or two run earlier releases.
+// TestReleaseAmongThree: the same with three nodes, of which one or two run the last release.
 func TestReleaseAmongThree(t *testing.T) {
 	t.Parallel()
-	old, older := release(t), olderRelease(t)
+	old := release(t)
 	now, err := pair.Image("ours")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, images := range [][]*lab.Image{{old, now, now}, {now, old, now}, {old, old, now}, {now, old, older}, {older, now, now}} {
+	for _, images := range [][]*lab.Image{{old, now, now}, {now, old, now}, {old, old, now}} {
 		names := ""
 		for _, img := range images {
 			names += img.Name + " "
@@ -209,7 +185,7 @@ func TestReleaseAmongThree(t *testing.T) {
 // ownAffairs are warnings of a node's own machine and configuration.
 var ownAffairs = []string{"No STONITH device", "Shared disks", "Cannot lock", "Cannot protect", "Core dumps", "core_pattern",
 	"core_uses_pid", "Initial dead time", "Logging daemon", "No Previous generation", "real-time", "an earlier heartbeat",
-	"Heartbeat 3.0.6 supports only two", "the original was made for two"} // The second is the released wording of the first.
+	"Heartbeat 3.0.6 supports only two"}
 
 // faultless fails the test if a node has found fault with another since then.
 func faultless(t *testing.T, nodes []*lab.Node, since time.Time) {
@@ -228,21 +204,7 @@ func faultless(t *testing.T, nodes []*lab.Node, since time.Time) {
 // here: told to with "heartbeat -r", or started again after it was killed.
 func TestReleaseReplaced(t *testing.T) {
 	t.Parallel()
-	replaceProgram(t, release(t))
-}
-
-func TestReleaseOlderReplaced(t *testing.T) {
-	t.Parallel()
-	replaceProgram(t, olderRelease(t))
-}
-
-// TestReleaseEarlyReplaced does the same to a daemon that passes its state on only in files.
-func TestReleaseEarlyReplaced(t *testing.T) {
-	t.Parallel()
-	replaceProgram(t, earlyRelease(t))
-}
-
-func replaceProgram(t *testing.T, old *lab.Image) {
+	old := release(t)
 	for how, script := range map[string]string{
 		"reload": "echo \"# changed\" >>/etc/ha.d/ha.cf; /usr/libexec/heartbeat/heartbeat -r",
 		"killed": "kill -9 $(cat /var/run/heartbeat.pid); sleep 0.3; /usr/libexec/heartbeat/heartbeat",

@@ -10,7 +10,7 @@ import (
 // fails if the release joins that part to the next frame, because it then logs an error about authkeys.
 func TestReleaseAfterInterruptedFrame(t *testing.T) {
 	t.Parallel()
-	old := earlyRelease(t)
+	old := release(t)
 	p := pair.New(t, pair.Config{Roles: [2]string{"ours", "ours"}, Media: "serial", Initdead: "30"})
 	p.Cut(p.B)
 	p.B.SetImage(old)

@@ -3,30 +3,26 @@ package e2e
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
-// TestReleaseUpgrade: a mirror that an earlier release made is upgraded under a mounted file system, one machine after
-// the other, and each version is Primary beside the other. HB_RELEASE names what "make install DESTDIR=" of that release left.
-func TestReleaseUpgrade(t *testing.T) { upgradeMounted(t, releaseIn(t, "HB_RELEASE")) }
-
-func TestReleaseOlderUpgrade(t *testing.T) { upgradeMounted(t, releaseIn(t, "HB_OLDER_RELEASE")) }
-
-// releaseIn returns the directory that an environment variable names. tests/upgrade.sh installs a release there.
-func releaseIn(t *testing.T, variable string) string {
+// release returns what "make install DESTDIR=" of the last release has left. tests/upgrade.sh puts it there.
+func release(t *testing.T) string {
 	t.Helper()
-	root := os.Getenv(variable)
+	root := os.Getenv("HB_RELEASE")
 	if root == "" {
-		t.Skip(variable + " names no earlier release")
+		t.Skip("HB_RELEASE names no earlier release")
 	}
 	return root
 }
 
-func upgradeMounted(t *testing.T, root string) {
+// TestReleaseUpgrade: a mirror that the last release made is upgraded under a mounted file system, one machine after
+// the other, and each version is Primary beside the other.
+func TestReleaseUpgrade(t *testing.T) {
+	root := release(t)
 	need(t, "mkfs.ext4", "e2fsck")
 	t.Parallel()
 	r := rig.New(t, rig.Options{Conf: conf("", ""), Disks: rig.FileDisks(64 * mib), Etc: initScript(t)})
@@ -64,7 +60,7 @@ func upgradeMounted(t *testing.T, root string) {
 // TestReleaseFiles lets the last release write snapshots and checksums, and upgrades one node after the other.
 // Each snapshot must keep its content, and the old checksums must still decide a repair.
 func TestReleaseFiles(t *testing.T) {
-	root := releaseIn(t, "HB_RELEASE")
+	root := release(t)
 	need(t)
 	t.Parallel()
 	p := storePair{rig.New(t, rig.Options{Conf: conf(storeNet, ""), Disks: rig.FileDisks(24 * mib), Settings: []string{"snapshot-store r0 " + keptStore + " 32M"}})}
@@ -94,20 +90,9 @@ func TestReleaseFiles(t *testing.T) {
 		p.inSync()
 		p.holds(n, "released", saved)
 		p.reports(n, control.StoreOK, "")
-		switch {
-		case n == p.B:
-		case !strings.Contains(n.Do(filepath.Join(root, "usr/sbin/drbdd"), "--version"), "drbdd 0.2.0"):
+		if n == p.A {
 			rotBlock(p.Rig, p.B, 200)
 			wantScrub(p.Rig, 0, "1 block repaired")
-		default: // 0.2.0 would correct its disk without saving the block, so a mixed pair corrects nothing.
-			good := make([]byte, 4096)
-			_, err := p.B.Disks["sda1"].ReadAt(good, 200*4096)
-			p.Must(err)
-			rotBlock(p.Rig, p.B, 200)
-			wantScrub(p.Rig, 20, "0 blocks repaired, 1 undecided")
-			_, err = p.B.Disks["sda1"].WriteAt(good, 200*4096)
-			p.Must(err)
-			wantScrub(p.Rig, 0, "0 blocks repaired, 0 undecided")
 		}
 	}
 	rotBlock(p.Rig, p.B, 10)
@@ -115,31 +100,4 @@ func TestReleaseFiles(t *testing.T) {
 	if content(p.Rig, p.A) != want || content(p.Rig, p.B) != want {
 		t.Fatal("the scrub has not restored the data")
 	}
-}
-
-// TestReleaseWithoutJournal goes back to 0.1.0 under a mounted file system, as on a kernel before Linux 6.9.
-// That release cannot read the request journal. It must say so, fail the I/O, and leave the synced data intact.
-func TestReleaseWithoutJournal(t *testing.T) {
-	root := os.Getenv("HB_EARLY_RELEASE")
-	if root == "" {
-		t.Skip("HB_EARLY_RELEASE names no earlier release")
-	}
-	need(t, "mkfs.ext4", "e2fsck")
-	r := rig.New(t, rig.Options{Conf: conf("", ""), Disks: rig.FileDisks(16 * mib), Journal: true})
-	for _, n := range []*rig.Node{r.A, r.B} {
-		n.Start()
-		n.Do("sh", "-ec", "drbdadm -- --force create-md all; drbdadm up all")
-	}
-	r.A.Expect("Connected Secondary/Secondary Inconsistent/Inconsistent", soon)
-	r.A.Do("drbdadm", "primary", "--force", "r0")
-	r.A.Expect(primary, syncLimit)
-	r.A.Do("sh", "-ec", "mkfs.ext4 -q /dev/drbd0; mkdir /run/data; mount /dev/drbd0 /run/data; echo synced >/run/data/old; sync -f /run/data")
-
-	r.A.Kill()
-	r.A.Do("sh", "-ec", "PATH=$0:$PATH; "+r.A.DaemonCommand()+" </dev/null >>/var/log/drbdd.out 2>&1 &", filepath.Join(root, "usr/sbin"))
-	r.A.Fails(1, nil, "dd", "if=/dev/zero", "of=/run/data/new", "count=1", "conv=fsync")
-	r.Wait(soon, "the release logs the state that it refuses", func() bool { return r.A.Logged("Journal") > 0 })
-	r.A.Expect(primary, syncLimit)
-	r.A.Do("sh", "-ec", "umount /run/data; mount /dev/drbd0 /run/data; grep synced /run/data/old; umount /run/data; e2fsck -fn /dev/drbd0")
-	r.Equal("sda1", r.A.DeviceSize(0))
 }

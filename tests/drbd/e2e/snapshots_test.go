@@ -3,7 +3,6 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -395,23 +394,4 @@ func TestSnapshotFreeze(t *testing.T) {
 	if !strings.Contains(out, "only in the cache") || strings.Contains(out, "needs_recovery") {
 		t.Errorf("the snapshot is not that of a frozen file system:\n%s", out)
 	}
-}
-
-// TestReleaseInvalidatesSnapshots: an earlier release can use the disk, and the snapshots are gone afterwards.
-func TestReleaseInvalidatesSnapshots(t *testing.T) {
-	root := os.Getenv("HB_EARLY_RELEASE")
-	if root == "" {
-		t.Skip("HB_EARLY_RELEASE names no earlier release")
-	}
-	p := newStorePair(t, rig.Options{}, "snapshot-store r0 "+keptStore+" 32M")
-	p.take(p.B, "stale")
-	killDaemon(p.Rig, p.B)
-	p.B.Do("sh", "-c", "$0 </dev/null >>/var/log/drbdd.out 2>&1 &", filepath.Join(root, "usr/sbin/drbdd"))
-	p.B.Answers()
-	p.B.Fails(20, []string{"too old"}, "drbdadm", "snapshot", "r0")
-	p.overwrite(p.A, 0, 1)
-	p.inSync()
-	p.reexec(p.B)
-	p.reports(p.B, control.StoreOK, "all snapshots were invalid")
-	p.lacks(p.B, "stale")
 }

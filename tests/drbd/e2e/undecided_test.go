@@ -3,8 +3,6 @@ package e2e
 import (
 	"bytes"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -287,38 +285,4 @@ func TestManyUndecidedBlocksSurviveARestart(t *testing.T) {
 	d.A.Do("drbdadm", "invalidate-remote", "--reset-bitmap=no", "r0")
 	d.settled(0)
 	d.Equal("sda1", d.A.DeviceSize(0))
-}
-
-// Both commands work with an earlier release as the peer, and that release attaches a disk with undecided blocks.
-func TestReleaseWithUndecidedBlocks(t *testing.T) {
-	root := os.Getenv("HB_EARLY_RELEASE")
-	if root == "" {
-		t.Skip("HB_EARLY_RELEASE names no earlier release")
-	}
-	d := newDiffering(t, rig.Options{Etc: initScript(t)})
-	d.B.Do("drbdadm", "down", "r0")
-	d.B.Kill()
-	d.B.Do("sh", "-ec", `PATH=$0:$PATH; drbdadm dump-md r0 >/dev/null || drbdadm apply-al r0; drbdd </dev/null >>/var/log/drbdd.out 2>&1 &`, filepath.Join(root, "usr/sbin"))
-	d.B.Answers()
-	d.B.Do("sh", "-ec", `PATH=$0:$PATH; drbdadm up r0`, filepath.Join(root, "usr/sbin"))
-	d.A.Expect(primary, syncLimit)
-	d.has(badOnA, "corrupt", "good")
-
-	d.A.Do("drbdadm", "secondary", "r0")
-	d.A.Do("drbdadm", "invalidate", "--reset-bitmap=no", "r0")
-	d.settled(0)
-	d.has(badOnA, "good", "good")
-
-	d.A.Do("drbdadm", "primary", "r0")
-	d.corruptAndVerify()
-	d.A.Do("drbdadm", "invalidate-remote", "--reset-bitmap=no", "r0")
-	d.settled(0)
-	d.has(badOnB, "good", "good")
-
-	d.Step("the peer has no list of its own, so the resync after its restart copies the blocks, with a warning")
-	d.corruptAndVerify()
-	d.B.Do("drbdadm", "down", "r0")
-	d.B.Do("drbdadm", "up", "r0")
-	d.settled(0)
-	d.logs(d.A, "This resync also copies 8 KiB that verify found to differ, from this node to the peer")
 }
