@@ -37,6 +37,7 @@ type Carriers struct {
 	// Replication lists the groups whose DRBD replication uses an interface without carrier. DRBD itself reports such
 	// a connection as established until its own timeout expires.
 	Replication []int
+	ClientLinks []string // These heartbeat links are on the interface of a virtual IP, whatever their carrier is.
 }
 
 func (Carriers) event() {}
@@ -46,6 +47,7 @@ type LostCarrier = carrier.LostCarrier
 
 func (n *Node) setCarriers(ev Carriers) {
 	n.carriers.Set(ev.Lost, ev.Links, ev.Replication)
+	n.clientnet.SetLinks(ev.ClientLinks)
 	for _, name := range ev.Links {
 		if l := n.roster.Self.Link(name); l != nil && l.Up {
 			n.links.Down(n.roster.Self, l)

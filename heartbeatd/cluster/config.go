@@ -83,6 +83,9 @@ type Config struct {
 	PauseWithoutQuorum bool          // no_quorum_pause: the shell answers PauseGroups
 	FixedWatchdog      time.Duration // The watchdog's driver takes no shorter timeout. It is 0 if no such limit is known.
 	TrackCopies        bool          // track_copies: the shell answers StoreCopies
+	FollowUses         bool          // The use of disconnected mirrors is recorded: the shell answers StoreCopies and WatchClients.
+	QuorumImplied      bool          // haext.cf has no no_quorum line, so a peer need not have the policy.
+	ManualFailover     bool          // no_quorum freeze with two nodes and no witness; Quorum is then empty
 	FailoverLease      time.Duration // failover_lease; it needs TrackCopies, and excludes a witness
 	FallbackLease      time.Duration // With a witness and fence devices, this lease applies while the witness is not in use.
 	Copies             CopyRecords   // the last StoreCopies of an earlier incarnation

@@ -14,6 +14,7 @@ import (
 // dispatch hands a message in sequence, for us, to whoever deals with its type. It
 // also gets our own messages (p == n.self).
 func (n *Node) dispatch(p *roster.Peer, m *message.Message) {
+	n.storage.ReceiveUses(p, m)
 	switch t := m.Get("t"); t {
 	case "status":
 		n.receiveStatus(p, m)

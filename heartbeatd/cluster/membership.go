@@ -58,7 +58,8 @@ func (n *Node) receiveStatus(p *roster.Peer, m *message.Message) {
 	if v, err := strconv.ParseUint(m.Get("dt"), 16, 40); err == nil && v > 0 {
 		p.NoteDeadtime(time.Duration(v) * time.Millisecond)
 	}
-	if !n.votes.ReceiveStatus(p, m) {
+	counts := n.votes.ReceiveStatus(p, m)
+	if n.votes.ReceiveWaiting(p, m); !counts {
 		return
 	}
 	n.roster.LogLate(p)

@@ -87,16 +87,19 @@ func (n *Node) MirrorEvidence(resource string) arbiter.Local { return n.storage.
 
 // copyTimers runs after everything else in a Step, so that every answer that lets DRBD write alone has its claim.
 func (n *Node) copyTimers() {
-	if n.storage.Copies == nil {
-		return
+	if n.storage.Uses != nil {
+		n.storage.UseTimers()
+		n.recovery.StopSuperseded()
 	}
-	n.storage.Copies.Forget(n.clock.Now, n.storage.Unassigned)
-	for _, m := range n.storage.Tracked() {
-		n.storage.ClaimCopy(m)
+	if n.storage.Copies != nil {
+		n.storage.Copies.Forget(n.clock.Now, n.storage.Unassigned)
+		for _, m := range n.storage.Tracked() {
+			n.storage.ClaimCopy(m)
+		}
+		n.recovery.Evacuate()
 	}
-	n.recovery.Evacuate()
 	n.recovery.ReleaseStale()
-	if records, due := n.storage.Copies.NextWrite(n.clock.Now); due {
+	if records, due := n.storage.NextWrite(n.clock.Now); due {
 		n.do(StoreCopies{Records: records})
 	}
 }
@@ -128,3 +131,19 @@ type CounterStored struct{ OK bool }
 
 func (StoreCounter) action() {}
 func (CounterStored) event() {}
+
+// WatchClients names the groups at whose virtual IPs the daemon looks for clients. It replaces the previous list.
+type WatchClients struct{ Groups []int }
+
+// ClientArrived reports the first client of a group since WatchClients.
+type ClientArrived struct{ Group int }
+
+// OutdateCopy marks the local disks of a disconnected DRBD resource as Outdated. Nothing waits for it.
+type OutdateCopy struct{ Resource string }
+
+func (WatchClients) action() {}
+func (ClientArrived) event() {}
+func (OutdateCopy) action()  {}
+
+func (o outlet) WatchClients(groups []int) { o.n.do(WatchClients{Groups: groups}) }
+func (o outlet) Outdate(resource string)   { o.n.do(OutdateCopy{Resource: resource}) }

@@ -213,7 +213,9 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case MindKept:
 		n.mindKept(ev)
 	case CopiesStored:
-		n.storage.Copies.Written(n.clock.Now, ev.OK)
+		n.storage.CopyWritten(ev.OK)
+	case ClientArrived:
+		n.storage.ClientArrived(ev.Group)
 	case CounterStored:
 		n.counter.Written(n.clock.Now, ev.OK)
 	case GroupsPaused:

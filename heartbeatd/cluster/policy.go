@@ -28,7 +28,7 @@ func (n *Node) initPolicy(saved policy.Saved) {
 		n.policy.Use(unmanaged.New(n.roster, outlet{n}))
 	case len(cfg.Nodes) <= 2 && cfg.AutoFailback == model.FailbackLegacy:
 		n.policy.Use(legacy.New(legacy.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
-			Reports: n.reports, Votes: n.votes, Failover: n.failover, Gate: n.gate, Out: outlet{n}}))
+			Reports: n.reports, Votes: n.votes, Storage: n.storage, Failover: n.failover, Gate: n.gate, Out: outlet{n}}))
 	case len(cfg.Nodes) > 2, len(cfg.Nodes) == 2 && (saved.PerGroup || cfg.PerGroup && saved.Held == model.HoldNone):
 		n.usePerGroup().Restore(saved)
 	default:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // This file is what people see of quorum, and what they can say about it.
@@ -40,7 +41,13 @@ func (n *Node) viewQuorum(v *View) {
 	if n.cfg.NextQuorum != nil {
 		add(Trouble{Kind: "quorum_change_pending", Subject: n.cfg.Node, Text: votes.PendingText})
 	}
-	if !n.votes.Configured() {
+	for _, p := range n.roster.Others {
+		if n.life.Joined && n.failover.AwaitsOperator(p) {
+			t := Trouble{Kind: "takeover_blocked", Subject: p.Name, Text: arbiter.Unproven.About(p.Name) + ", so there is no failover", Critical: true}
+			add(t.advise(v.advice(p)))
+		}
+	}
+	if !n.votes.Configured() || n.cfg.QuorumImplied && !n.votes.Enforced() {
 		return
 	}
 	q := &QuorumView{Have: n.votes.HaveQuorum(), Votes: 1, Expected: len(n.roster.Nodes), Policy: n.cfg.Quorum.Policy.String()}

@@ -69,6 +69,7 @@ func importConfig(c *Config) *settings.Config {
 		AutoFailback: model.Failback(c.AutoFailback), FailbackDelay: c.FailbackDelay, WaitForPeer: c.WaitForPeer, GroupsAtOnce: c.GroupsAtOnce,
 		PerGroup: c.PerGroup, FindStrays: c.FindStrays, FailedStay: c.FailedStay, NoResources: c.NoResources,
 		Alerts: c.Alerts, Fencing: c.Fencing, FenceInSteps: c.FenceInSteps, PauseWithoutQuorum: c.PauseWithoutQuorum,
+		ManualFailover: c.ManualFailover, FollowUses: c.FollowUses, QuorumImplied: c.QuorumImplied,
 		TrackCopies: c.TrackCopies, FenceDelay: c.FenceDelay, FixedWatchdog: c.FixedWatchdog, FailoverLease: c.FailoverLease,
 		FallbackLease: c.FallbackLease, Copies: c.Copies, Keys: c.Keys, Quorum: importQuorum(c.Quorum),
 		PeerAddrs: c.PeerAddrs, Ipfail: c.Ipfail, ReadsAnnouncements: c.ReadsAnnouncements,

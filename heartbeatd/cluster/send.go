@@ -24,6 +24,7 @@ func millis(d time.Duration) uint64 {
 func (n *Node) send(m *message.Message) {
 	t := m.Get("t")
 	n.tellPicture(t, m)
+	n.storage.ReportUses(t, m)
 	n.votes.AddFields(t, m, n.selfstop.StaysLost)
 	if d := m.Get("dest"); d != "" {
 		if p := n.roster.ByName[d]; p != nil && p.HasUUID && p.Proved() {
@@ -57,6 +58,7 @@ func (n *Node) sendStatus() { n.sendStatusDT(n.roster.OwnDeadtime()) }
 func (n *Node) sendStatusDT(dt time.Duration) {
 	status := message.New("t", "status", "st", n.roster.Self.Status.String(), "dt", model.Hex(millis(dt)), "protocol", "1", model.FieldHeartbeatd, "1")
 	n.failover.AddFields(status)
+	n.votes.ReportWaiting(status)
 	n.picture.news = n.statusNews()
 	n.storage.ReportCopies(status)
 	n.storage.ReportCounter(status)
@@ -93,7 +95,7 @@ func (n *Node) publish() {
 	if n.life.Exiting || n.life.Withdrawn != "" {
 		return
 	}
-	if n.statusNews() != n.picture.news || n.storage.Copies != nil && n.storage.Copies.HasNews() {
+	if n.statusNews() != n.picture.news || n.storage.HasNews() {
 		n.sendStatus()
 	}
 	n.policy.Publish()

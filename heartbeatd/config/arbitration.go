@@ -24,8 +24,8 @@ func checkArbitration(e *Ext, ha *HA) (fs Findings) {
 		}
 	}
 	witness := e.Quorum.Policy != quorum.Ignore && e.Quorum.Witness != ""
-	if e.TrackCopies && (len(ha.Nodes) != 2 || !witness && !ha.FencingConfigured()) {
-		add(Warn, "track_copies", "this setting needs two nodes, and a fence device or a witness", "remove the line")
+	if e.TrackCopies && (len(ha.Nodes) != 2 || !witness && !ha.FencingConfigured() && !e.ManualFailover) {
+		add(Warn, "track_copies", "this setting needs two nodes, and a fence device, a witness or no_quorum freeze", "remove the line")
 	}
 	if e.PauseWithoutQuorum && (!witness || e.Quorum.Policy != quorum.Stop) {
 		add(Warn, "no_quorum_pause", "this setting needs a witness and no_quorum stop", "remove the line")

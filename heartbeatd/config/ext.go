@@ -58,7 +58,8 @@ type Ext struct {
 	PauseWithoutQuorum bool          // no_quorum_pause
 	ResetClients       string        // never, planned or always
 	HoldClients        bool          // hold_clients
-	TrackCopies        bool          // track_copies
+	TrackCopies        bool          // track_copies yes
+	ManualFailover     bool          // no_quorum freeze with two nodes and no witness; Load then sets the policy in Quorum to ignore
 	FailoverLease      time.Duration // failover_lease; 0: the standby's right to take over never expires
 
 	Same    []Word // files and directories that must be equal on all nodes; they may contain wildcards
@@ -85,7 +86,7 @@ var ExtDirectives = []Directive{
 	{Name: "stonith_check", Once: true, Syntax: "TIME", Default: "1h", Doc: "interval between status checks of the fence devices; 0 disables them"},
 	{Name: "stonith_need", Once: true, Syntax: "one|all", Default: "one", Doc: "whether one or all fence devices of a node must succeed; use all for redundant power supplies"},
 	{Name: "stonith_sequence", Once: true, Syntax: "auto|reboot|status-off-on", Default: "auto", Doc: "whether a fence agent is called once, or first for its status and then to power the node off and on"},
-	{Name: "track_copies", Once: true, Syntax: "no|yes", Default: "no", Doc: "record which node has a current copy of each mirror, so that the active node can continue without the standby's DRBD"},
+	{Name: "track_copies", Once: true, Syntax: "no|yes", Doc: "yes: prove which node has a current copy of each mirror, so that the active node can continue without the standby's DRBD; no: do not even record a stale copy"},
 	{Name: "failover_lease", Once: true, Syntax: "TIME", Default: "0", Doc: "without a witness: the standby must fence within this time, and afterwards the active node continues alone; 0 disables that"},
 	{Name: "no_quorum_pause", Once: true, Syntax: "no|yes", Default: "no", Doc: "a node that has lost its peer and the witness pauses its groups, if a suspended mirror keeps it from stopping them"},
 	{Name: "arp_repeat", Once: true, Syntax: "TIME", Default: "60", Doc: "interval at which the virtual IPs are announced again; 0 disables that"},

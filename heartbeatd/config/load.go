@@ -75,6 +75,7 @@ func Load(files Files, env Env) (*Config, Findings) {
 	all = append(all, fenceSettings(c)...)
 	if c.HA != nil && !all.stage(StageExt).Refused() {
 		all = append(all, checkQuorum(c.Ext, c.HA)...)
+		resolveQuorum(c.Ext, c.HA, env)
 		all = append(all, checkArbitration(c.Ext, c.HA)...)
 	}
 	if files.Haresources.Err != nil {

@@ -100,3 +100,9 @@ type MetadataArea struct {
 	Device string
 	Index  string // as drbdmeta takes it: "internal", "flex-external" or the number of a slot
 }
+
+// AsksFirst reports whether a Primary that has lost its peer lets the cluster decide before it writes alone. That is
+// assumed for a handler of the operator's own, and for a stacked resource.
+func (m *Mirror) AsksFirst() bool {
+	return m.Stacked || m.Freezes && m.Outdater || m.FenceHandler != ""
+}

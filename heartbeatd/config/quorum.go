@@ -135,12 +135,30 @@ func checkQuorum(e *Ext, ha *HA) (fs Findings) {
 	case q.Policy == quorum.Ignore:
 	case len(ha.Nodes) == 1:
 		return extFail(q.Pos, "no_quorum: the cluster has only one node", "remove the line")
-	case len(ha.Nodes) == 2 && !has:
-		return extFail(q.Pos, "no_quorum: two nodes need a witness; without one, the surviving node would lose quorum when its peer fails", `add "witness HOST", or write no_quorum ignore`)
+	case len(ha.Nodes) == 2 && !has && q.Policy == quorum.Stop:
+		return extFail(q.Pos, "no_quorum: two nodes need a witness; without one, the surviving node would lose quorum when its peer fails", `add "witness HOST", or write no_quorum freeze`)
 	case ha.AutoFailback == FailbackLegacy:
 		return extFail(q.Pos, "no_quorum: quorum is not supported with auto_failback legacy", "write auto_failback on or auto_failback off in ha.cf")
 	}
 	return nil
+}
+
+// resolveQuorum applies what depends on the number of nodes. Three or more use their majority without being told, if a
+// watchdog can enforce that.
+func resolveQuorum(e *Ext, ha *HA, env Env) {
+	switch q := &e.Quorum; {
+	case len(ha.Nodes) == 2 && q.Policy == quorum.Freeze && q.Witness == "":
+		q.Policy, e.ManualFailover = quorum.Ignore, true
+	case len(ha.Nodes) == 2 && !e.Has("no_quorum") && e.TrackCopies && !ha.FencingConfigured() && ha.AutoFailback != FailbackLegacy:
+		e.ManualFailover = true // The last fence device or witness has been removed by hand.
+	case len(ha.Nodes) > 2 && !e.Has("no_quorum") && e.Emergency == "reboot" && ha.Watchdog != "" && env.FileAt(ha.Watchdog, CharDevice).Kind == CharDevice:
+		q.Policy, q.Time = quorum.Stop, quorumTime
+	}
+}
+
+// Has reports whether haext.cf has a line with this directive.
+func (e *Ext) Has(name string) bool {
+	return slices.ContainsFunc(e.Statements, func(s Statement) bool { return s.Name == name })
 }
 
 func inWords(n int) string {

@@ -21,7 +21,7 @@ func TestQuorumLines(t *testing.T) {
 func TestQuorumMistakes(t *testing.T) {
 	two, three := "node serv-a serv-b\n", "node serv-a serv-b serv-c\n"
 	for _, c := range []struct{ nodes, ext, want string }{
-		{two, "no_quorum stop\n", `haext.cf:1:11: no_quorum: two nodes need a witness; without one, the surviving node would lose quorum when its peer fails; add "witness HOST", or write no_quorum ignore`},
+		{two, "no_quorum stop\n", `haext.cf:1:11: no_quorum: two nodes need a witness; without one, the surviving node would lose quorum when its peer fails; add "witness HOST", or write no_quorum freeze`},
 		{two, "no_quorum stop\nwitness serv-b\n", `haext.cf:2:9: witness: serv-b is a node of the cluster, so its vote would be lost when that node fails; use a third host`},
 		{three, "no_quorum stop\nwitness gw\n", `haext.cf:2:1: witness: three nodes decide by majority and do not use a witness; remove the line`},
 		{two, "witness gw\n", `haext.cf:1:1: witness: the witness is not used while no_quorum is ignore; write no_quorum stop, or remove the line`},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/dopd"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
 	"example.org/classicha.git/internal/hlog"
@@ -94,6 +95,10 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.MayContinue:
 			d.clients.QuorumChanged()
 			d.mirrors.QuorumChanged()
+		case cluster.WatchClients:
+			d.resources.Addresses.WatchClients(a.Groups)
+		case cluster.OutdateCopy:
+			d.loop.Go(func() { d.outdate(a.Resource) })
 		case cluster.RecallStandby:
 			d.mirrors.RecallStandby(a.Resource)
 		case cluster.Announce:
@@ -133,6 +138,13 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.requests.answers.Reply(a.ID, a)
 		}
 		d.status.Invalidate()
+	}
+}
+
+// outdate runs outside of the loop. If it fails, the core's own record still keeps the cluster from promoting the copy.
+func (d *Daemon) outdate(resource string) {
+	if err := dopd.Outdate(d.loop.Context(), childEnv(d.conf, d.paths), d.launcher.Script, resource); err != nil {
+		d.log.Warnf("drbdadm outdate %s has failed, so a promotion by hand would use old data: %v", resource, err)
 	}
 }
 

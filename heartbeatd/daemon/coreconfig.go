@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/tiebreaker"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -57,7 +58,11 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 	}
 	if c.Ext != nil {
 		cc.FenceInSteps, cc.PauseWithoutQuorum = c.Ext.FenceInSteps, c.Ext.PauseWithoutQuorum
-		cc.TrackCopies = c.Ext.TrackCopies && (cc.Fencing || cc.Quorum.Witness != "")
+		arbitrated := cc.Fencing || cc.Quorum.Witness != ""
+		cc.ManualFailover, cc.QuorumImplied = c.Gap() == config.NoFailover, !c.Ext.Has("no_quorum")
+		cc.TrackCopies = c.Ext.TrackCopies && (arbitrated || cc.ManualFailover)
+		declined := c.Ext.Has("track_copies") && !c.Ext.TrackCopies
+		cc.FollowUses = len(ha.Nodes) == 2 && len(drbd.Uses(scriptGroups(c)...)) > 0 && !declined && (!cc.TrackCopies || !arbitrated)
 		if cc.Quorum.Witness == "" {
 			cc.FailoverLease = c.Ext.FailoverLease
 		} else if cc.Fencing && !slices.ContainsFunc(ha.Stonith, func(s config.StonithSpec) bool { return arbiter.MayFenceGuest(strings.TrimPrefix(s.Type, "rhcs/")) }) {
@@ -94,8 +99,7 @@ func coreGroups(c *config.Config) (groups []cluster.Group) {
 func concurrentJobs(c *config.Config) int {
 	const perGroupDefault = 64
 	ext := extOf(c)
-	explicit := slices.ContainsFunc(ext.Statements, func(s config.Statement) bool { return s.Name == "groups_at_once" })
-	if explicit || !ext.PerGroup || len(c.Dependencies()) > 0 {
+	if ext.Has("groups_at_once") || !ext.PerGroup || len(c.Dependencies()) > 0 {
 		return ext.GroupsAtOnce
 	}
 	return perGroupDefault

@@ -380,7 +380,7 @@ func (d *Daemon) identity(core cluster.Config) (cluster.Config, error) {
 	d.log.Infof("Heartbeat generation: %d", core.Generation)
 	core.Known = d.self.LoadPeers(core.Nodes)
 	core.Left = statefile.Load[[]cluster.LeftRunning](d.files, d.paths.left())
-	core.Copies = d.files.LoadCopies(d.paths.copies(), extOf(d.conf).TrackCopies)
+	core.Copies = d.files.LoadCopies(d.paths.copies(), extOf(d.conf).TrackCopies || core.FollowUses)
 	core.StateCounter = statefile.Load[uint64](d.files, d.paths.counter().Path)
 	core.Promises = statefile.Load[map[string]cluster.Promise](d.files, d.paths.promises())
 	return core, nil

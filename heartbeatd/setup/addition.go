@@ -27,6 +27,9 @@ func (a *Answers) Addition(conf *config.Config) []File {
 	if a.Disk != "" {
 		after.Mirrors = append(slices.Clone(before.Mirrors), a.Slot.Resource())
 	}
+	if !before.NeedsOperator() {
+		after.NoFreeze = a.NoFreeze
+	}
 	difference := design.Diff(before, after)
 	var ha text
 	for _, c := range difference.Changes {

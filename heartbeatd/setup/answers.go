@@ -56,6 +56,7 @@ type Answers struct {
 	Lines    []Line
 	Slow     bool // --timings=slow
 	Fast     bool // --timings=fast
+	NoFreeze bool // A node runs 0.6.0; see design.Cluster.NoFreeze.
 	Pausable bool // All groups have a mirror and can be paused, so a short stop time is enough.
 
 	Gateway   netip.Addr // the ping node; not valid: none

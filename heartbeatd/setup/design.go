@@ -3,6 +3,7 @@ package setup
 import (
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
 )
 
@@ -13,7 +14,7 @@ func (a *Answers) settings() design.Settings { return a.cluster().Settings() }
 
 // cluster returns the cluster that the answers describe. The lines of --set are the operator's values.
 func (a *Answers) cluster() design.Cluster {
-	c := design.Cluster{Nodes: len(a.Nodes), Links: a.linkCount(), Witness: a.Witness, Timings: a.timings(), Pausable: a.Pausable, Own: design.Values{},
+	c := design.Cluster{Nodes: len(a.Nodes), Links: a.linkCount(), Witness: a.Witness, Timings: a.timings(), Pausable: a.Pausable, NoFreeze: a.NoFreeze, Own: design.Values{},
 		Clients: a.Address != "" || len(a.Groups) > 0, Legacy: a.sets("auto_failback", "legacy")}
 	for _, d := range a.Devices {
 		c.Devices = append(c.Devices, d.Type)
@@ -30,4 +31,12 @@ func (a *Answers) cluster() design.Cluster {
 		}
 	}
 	return c
+}
+
+// WithoutProof returns the warning for two nodes that have neither a fence device nor a witness.
+func WithoutProof(gap config.Gap) string {
+	if gap == config.NoFailover {
+		return `Warning: without a fence device or a witness, a failover after a crash waits for "hb takeover --off". To make it automatic, run "hb witness HOST".`
+	}
+	return `Warning: without a fence device or a witness, both nodes serve if all links between them fail (split brain). To prevent that, run "hb witness HOST".`
 }

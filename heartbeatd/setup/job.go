@@ -46,7 +46,7 @@ func (a *Answers) Job() *storage.Job {
 			j.Agents = append(j.Agents, d.Type)
 		}
 	}
-	if a.Witness != "" && !a.sets("watchdog", "") {
+	if (a.Witness != "" || a.settings().Get(design.Directive("watchdog")).Value != "") && !a.sets("watchdog", "") {
 		j.Watchdog = design.Watchdog
 	}
 	j.Mail = !a.NoMailer && slices.ContainsFunc(a.Alerts, func(target string) bool { return !path.IsAbs(target) })

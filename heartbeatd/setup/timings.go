@@ -91,6 +91,8 @@ func (a *Answers) ExpectedOutage() string {
 				off += 2 * ha.Keepalive
 			}
 		}
+	case ext.Quorum.Policy == quorum.Freeze:
+		return "If the active node loses power or hangs, the outage lasts until an operator confirms that it is off."
 	case ext.Quorum.Policy == quorum.Stop:
 		off = quorum.Waits(ha.Deadtime + ext.Quorum.Time)
 		hung = off

@@ -13,7 +13,8 @@ func TestTimings(t *testing.T) {
 		answer func(a *Answers) error
 		want   string
 	}{
-		"unprotected": {func(*Answers) error { return nil }, "deadtime 10 |about 10 s"},
+		"no proof":    {func(*Answers) error { return nil }, "deadtime 3 |no_quorum freeze|until an operator confirms"},
+		"unprotected": {func(a *Answers) error { return a.Set("no_quorum ignore") }, "deadtime 10 |about 10 s"},
 		"fenced":      {fenced, "deadtime 3 |keepalive 0.5 |timeout 30;|failover_lease 23s|about 4 s|11 s if it hangs"},
 		"witness":     {witness, "deadtime 3 |stop 18s|about 24 s"},
 		"one link in two lines": {func(a *Answers) error {

@@ -62,11 +62,11 @@ func (s switchover) acceptLoss(loss cluster.DataLoss, safeWay string, stderr io.
 	switch {
 	case !loss.Answer.Exceeds(arbiter.NoLoss):
 		return nil
-	case loss.Answer == arbiter.CertainLoss && !s.force:
+	case !s.force && (loss.Answer == arbiter.CertainLoss || s.ask == nil):
 		return fmt.Errorf("refused: %s. To keep them, %s; to give them up, repeat the command with --force", loss.Text, safeWay)
 	}
 	_, _ = fmt.Fprintf(stderr, "%s: warning: %s. The safe way is to %s.\n", s.verb(), loss.Text, safeWay)
-	if !s.force && s.ask != nil && !s.ask("Take over and accept that loss?") {
+	if !s.force && !s.ask("Take over and accept that loss?") {
 		return errors.New("nothing was changed")
 	}
 	return nil

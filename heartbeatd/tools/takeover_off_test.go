@@ -45,7 +45,7 @@ func TestTakeoverNeedsConsentToALoss(t *testing.T) {
 	}{
 		"no loss":           {arbiter.NoLoss, declines, false, "a"},
 		"no loss, forced":   {arbiter.NoLoss, nil, true, "a"},
-		"unknown, script":   {arbiter.UnknownLoss, nil, false, "a"},
+		"unknown, script":   {arbiter.UnknownLoss, nil, false, ""},
 		"unknown, agreed":   {arbiter.UnknownLoss, agrees, false, "a"},
 		"unknown, declined": {arbiter.UnknownLoss, declines, false, ""},
 		"unknown, forced":   {arbiter.UnknownLoss, declines, true, "a force"},

@@ -85,8 +85,8 @@ func (k *checker) times() {
 func (k *checker) fencing() {
 	ha := k.c.HA
 	tried := slices.ContainsFunc(ha.Statements, func(s config.Statement) bool { return strings.HasPrefix(s.Name, "stonith") }) // or refused, which is said
-	selfFencing := k.c.Ext.Quorum.Policy == quorum.Stop && k.c.Ext.Quorum.Witness != ""                                        // quorum checks the watchdog.
-	if len(ha.Stonith) == 0 && !tried && len(ha.Nodes) > 1 && !selfFencing {
+	selfFencing := k.c.Ext.Quorum.Policy == quorum.Stop && (k.c.Ext.Quorum.Witness != "" || len(ha.Nodes) > 2)                 // quorum checks the watchdog.
+	if len(ha.Stonith) == 0 && !tried && len(ha.Nodes) > 1 && !selfFencing && !k.c.Ext.ManualFailover {
 		k.warn(config.Pos{}, "no fence device (STONITH) is configured, so shared or mirrored data is not protected against a split brain", "add a stonith_host line, unless the nodes share no data")
 	}
 	if ha.Watchdog != "" && k.c.Ext.Quorum.Policy != quorum.Stop && k.env.FileAt(ha.Watchdog, config.CharDevice).Kind != config.CharDevice { // else quorum tells it

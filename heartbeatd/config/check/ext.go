@@ -111,6 +111,9 @@ func (k *checker) quorum() {
 			k.add(config.Fail, q.Pos, "no_quorum stop: emergency is "+k.c.Ext.Emergency+": a resource that does not stop in time would run on two nodes", "write emergency reboot")
 		}
 	}
+	if why := k.c.WitnessOnNode(k.env.Env); why != "" {
+		k.warn(q.WitnessPos, "witness: "+why, `name a third host with "hb witness HOST"`)
+	}
 	switch {
 	case q.Policy == quorum.Ignore || q.Witness == "":
 	case q.HasBucket():

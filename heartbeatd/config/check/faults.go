@@ -19,6 +19,10 @@ func (s *storage) singleFaults() {
 	}
 	mirrors, _ := s.primariesHere()
 	mirrors = slices.DeleteFunc(mirrors, func(m primary) bool { return m.Stacked || m.TwoPrimaries })
+	if s.c.Gap() == config.NoFailover {
+		advise("if the active node fails, there is no failover until an operator has confirmed that it is off")
+		return
+	}
 	if !ha.FencingConfigured() {
 		if len(mirrors) > 0 { // Any other such cluster has a warning about the split brain.
 			advise("if a node loses all its links or is paused, both nodes may write to their own copies")

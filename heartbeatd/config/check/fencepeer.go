@@ -126,16 +126,17 @@ func (s *storage) fenceHandlers() {
 
 // primariesAsk: with no_quorum a Primary that is cut off asks before it goes on alone, if drbd.conf lets it.
 func (s *storage) primariesAsk() {
-	if s.c.Ext == nil || s.c.Ext.Quorum.Policy == quorum.Ignore {
+	if s.c.Ext == nil || s.c.Ext.Quorum.Policy == quorum.Ignore && !s.c.Ext.ManualFailover {
 		return
 	}
+	policy := max(s.c.Ext.Quorum.Policy, quorum.Freeze)
 	primaries, file := s.primariesHere()
 	for _, p := range primaries {
-		if p.Stacked || p.Freezes && p.Outdater || p.FenceHandler != "" {
+		if p.AsksFirst() {
 			continue
 		}
 		s.warn(p.by.Pos, fmt.Sprintf("%s: no_quorum %s: the resource %s in %s does not consult heartbeat before it continues without its peer: writes on an isolated node would be lost",
-			p.by.Raw, s.c.Ext.Quorum.Policy, p.Name, file),
+			p.by.Raw, policy, p.Name, file),
 			fmt.Sprintf("write fencing resource-and-stonith and fence-peer \"%s/drbd-peer-outdater -t 20\" in drbd.conf, and respawn hacluster %s/dopd in ha.cf", config.BinDir, config.BinDir))
 		return
 	}

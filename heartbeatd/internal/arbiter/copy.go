@@ -27,6 +27,11 @@ const (
 	Current    Record = "current"
 	Stale      Record = "stale"
 	Reverted   Record = "reverted" // The node went back in time. Only a connection of DRBD or a forced promotion ends this.
+
+	// The node has continued without its peer. With track_copies, only WroteAlone is used, and it includes Current.
+	WroteAlone  Record = "ahead"
+	HadClients  Record = "reached"
+	ServedAlone Record = "served"
 )
 
 // Bars reports whether the record forbids a promotion without the peer.
@@ -284,7 +289,7 @@ func (t *Tracking) obstacle() Reason {
 		return "this node went back in time, and its copy of RESOURCE has not been compared with that of PEER since" + orForce
 	case t.Primary, t.Disk == PeerBehind && t.Record != Stale:
 	case t.Record == Stale, t.Disk == Unusable:
-		return "the local copy of RESOURCE is out of date" + orForce
+		return Superseded
 	case t.Disk == NeverMet && (t.Record != Current || !t.Electable):
 		return "PEER may have written to RESOURCE while this node was down" + orForce
 	case t.Lease > 0 && !t.Leased():

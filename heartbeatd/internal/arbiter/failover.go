@@ -33,6 +33,7 @@ type Failover struct {
 	MayHold   bool // It may run a group. That is also true of a peer that was never heard.
 	Returning bool // It has just begun a new incarnation, which must not be fenced for the old one.
 	Delegated bool // Another node is responsible for fencing it.
+	Unproven  bool // Silence is no proof (no_quorum freeze with two nodes), and the operator has not confirmed its death.
 	Grants    bool // There is a third node, which needs the consent of this node to take over.
 }
 
@@ -44,6 +45,7 @@ const (
 	NoFailover     FailoverVerdict = iota
 	InMaintenance                  // The operator decides.
 	LeaveUnmanaged                 // The operator decides.
+	AwaitOperator                  // Only hb takeover --off can show that the peer has stopped.
 	AwaitPeer
 	AwaitQuorum // This includes the peer's stop time.
 	AwaitFenceResult
@@ -97,6 +99,8 @@ func (f Failover) byProof() Decision[FailoverVerdict] {
 		return because(NothingToTake, "Dead node PEER gave up resources.")
 	case f.Enforced && f.Inherits():
 		return because(TakeStopped, "node PEER has had time to stop all its resources")
+	case f.Unproven:
+		return because(AwaitOperator, Unproven)
 	case !f.FenceDevice:
 		return because(TakeUnprotected, "No STONITH device configured.")
 	case f.Returning:
@@ -118,6 +122,9 @@ func (f Failover) lacksQuorum() bool {
 	}
 	return !f.MayTakeOver() && (f.Left || !f.MayContinue())
 }
+
+// Unproven is the reason for AwaitOperator.
+const Unproven Reason = "neither a witness nor a fence device can show that PEER has stopped"
 
 const noQuorum Reason = "this node has no quorum to take over"
 

@@ -14,8 +14,10 @@ type Mirror struct {
 
 // Local is the part of Mirror that comes from this node's view of the resource.
 type Local struct {
-	Outvoted bool      // The resource is Primary here, and the peer can get neither the vote nor a majority.
-	Tracking *Tracking // It is nil without track_copies.
+	Outvoted  bool      // The resource is Primary here, and the peer can get neither the vote nor a majority.
+	Unproven  bool      // This is Failover.Unproven.
+	PeerWaits bool      // The resource is Primary here, and the peer takes nothing over on silence.
+	Tracking  *Tracking // It is nil without track_copies.
 }
 
 // MirrorVerdict is the answer to the handler.
@@ -40,6 +42,8 @@ func (m Mirror) Decide() Decision[MirrorVerdict] {
 	switch {
 	case gone && m.Right == quorum.Nothing && (t == nil || !t.Claims() || !t.Acknowledged() || t.Peer.Lead != Level):
 		return because(Refuse, m.status()+": this node has no quorum to continue without it yet (no_quorum)")
+	case m.Dead && !m.Left && m.Unproven && m.Promotes:
+		return because(Refuse, m.status()+": "+Unproven)
 	case t == nil:
 	case t.Disk == PeerUpToDate:
 		return because(Refuse, "the mirror is connected again, so DRBD no longer needs an answer")
@@ -73,6 +77,8 @@ func (m Mirror) barred() Reason {
 		return "PEER has recorded that its copy is out of date"
 	case m.Outvoted:
 		return "PEER cannot be promoted, because this node has the vote of the witness"
+	case m.PeerWaits:
+		return "PEER cannot be promoted, because it takes over only what this node hands over"
 	case due(t.Now, t.PeerLeaseEnd()):
 		return "PEER cannot be promoted, because its failover_lease has expired"
 	}

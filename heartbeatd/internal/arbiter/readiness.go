@@ -18,6 +18,7 @@ type Readiness struct {
 	LosesData    bool // A takeover by this standby could lose acknowledged writes.
 	DataStays    bool // A service of the owner keeps data outside the mirror.
 	PortUnusable bool // A port of the group is blocked or in use on the standby.
+	Unfenced     bool // A mirror of the group would write alone without asking the cluster.
 	LacksVote    bool // The survivors would have no quorum.
 
 	NeedsFence  bool      // This standby could take over only by fencing the owner.
@@ -39,6 +40,7 @@ const (
 	Barred
 	PortUnusable
 	DataStays
+	Unfenced
 )
 
 // Decide returns the gap. If there is none, it also returns the time of the oldest evidence.
@@ -46,6 +48,7 @@ func (r Readiness) Decide() (Gap, time.Time) {
 	for gap, holds := range [...]bool{
 		NoStandby: r.Allowed == 0, StandbyAway: r.Available == 0, StandbyUnfit: r.Fit == 0, StaleCopy: r.LosesData, NoVote: r.LacksVote,
 		NoFence: r.NeedsFence && r.Now.Sub(r.FenceAnswer) > FenceAnswerLasts, Barred: r.Barred, PortUnusable: r.PortUnusable, DataStays: r.DataStays,
+		Unfenced: r.Unfenced,
 	} {
 		if holds {
 			return Gap(gap), time.Time{} //nolint:gosec // The index is a Gap.
@@ -66,6 +69,7 @@ var gapTexts = map[Gap]string{
 	Barred:       "a service failure on %s, because no standby would accept the group",
 	PortUnusable: "a failure of %s, because its port is blocked or in use on the standby",
 	DataStays:    "a failure of %s, because its data is not on the mirror",
+	Unfenced:     `the isolation of %s, because its mirror would write alone without asking the cluster (see "hb check")`,
 }
 
 // Fault names the fault that a group on the node owner would not survive, and the reason.

@@ -6,7 +6,7 @@ type Risk string
 // These are the answers. Only proof leads to NoLoss.
 const (
 	NoLoss      Risk = "no"
-	UnknownLoss Risk = "unknown" // An operator on a terminal is asked.
+	UnknownLoss Risk = "unknown" // The command needs --force, or the consent of an operator on a terminal.
 	CertainLoss Risk = "yes"     // The command needs --force.
 )
 

@@ -1,5 +1,8 @@
-// Package copies collects the evidence of track_copies: which node has a current copy of each mirror. It exchanges the
-// reports with the peer and keeps this node's records on disk. Package arbiter decides what follows from them.
+// Package copies collects the evidence of which node has a current copy of each mirror. It exchanges the reports with the
+// peer and keeps this node's records on disk. Package arbiter decides what follows from them.
+//
+// Tracker implements track_copies, where a copy needs proof to count as current. Uses needs no setting: there a copy
+// counts as current until the peer has reported that it has continued alone.
 package copies
 
 import (
@@ -12,9 +15,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
-// Records holds the record of each DRBD resource.
-type Records = map[string]arbiter.Record
-
 // Mirror is one DRBD resource.
 type Mirror struct {
 	Name     string
@@ -22,6 +22,7 @@ type Mirror struct {
 	Since    time.Time // Disk last changed at this time.
 	Yielding time.Time // Only the peer has reached the clients since this time. Otherwise it is zero.
 	Answer   arbiter.MirrorVerdict
+	WasAhead bool // The last incarnation has recorded that it may have written alone.
 	arbiter.Copy
 
 	vouched bool // DRBD has compared the copy with the peer's, or it is Primary.
@@ -30,6 +31,13 @@ type Mirror struct {
 func (m *Mirror) Answered(v arbiter.MirrorVerdict) { m.Answer = v }
 func (m *Mirror) BeginYielding(now time.Time)      { m.Yielding = now }
 func (m *Mirror) EndYielding()                     { m.Yielding = time.Time{} }
+
+// Bar applies a claim of the peer that has overtaken its status.
+func (m *Mirror) Bar() {
+	if m.Record != arbiter.Reverted && !m.Primary {
+		m.Record = arbiter.Stale
+	}
+}
 
 // Tracker holds the state of all mirrors.
 type Tracker struct {
@@ -47,20 +55,18 @@ type Tracker struct {
 	heard bool
 	peer  *field // It is nil unless the peer's last status had the field.
 
-	stored  Records // The disk certainly holds these records.
-	writing Records // It is nil while no write runs.
-	retryAt time.Time
-	testAt  time.Time // TestDisk does nothing before this time.
+	store
 }
-
-const retryWrite = 500 * time.Millisecond
 
 // New returns the Tracker of a daemon that has found these records on disk.
 func New(now time.Time, generation uint64, lease time.Duration, records Records) *Tracker {
 	// What the daemon has read may only be in the page cache, so it is written again before the peer relies on it.
-	t := &Tracker{generation: generation, started: now, lease: lease, retryAt: now}
+	t := &Tracker{generation: generation, started: now, lease: lease, store: store{retryAt: now}}
 	for _, name := range slices.Sorted(maps.Keys(records)) {
-		t.Mirror(name).Record = records[name]
+		m := t.Mirror(name)
+		if m.Record = records[name]; m.Record.Use() > arbiter.Unused {
+			m.Record, m.WasAhead = arbiter.Current, true
+		}
 	}
 	return t
 }
@@ -254,9 +260,17 @@ func (t *Tracker) Settled() bool {
 	return t.observed && !slices.ContainsFunc(t.Mirrors, func(m *Mirror) bool { return m.Group != "" && !m.Settled() })
 }
 
+// record returns the value for hb_copies. DRBD's own note of a claim is lost with the disk.
+func (m *Mirror) record() arbiter.Record {
+	if !m.Record.Bars() && (m.Lead == arbiter.Ahead || m.Lead == arbiter.LeadUnknown && m.WasAhead) {
+		return arbiter.WroteAlone
+	}
+	return m.Record
+}
+
 // Stored reports whether the disk certainly holds the present records.
 func (t *Tracker) Stored() bool {
-	return t.writing == nil && t.retryAt.IsZero() && !slices.ContainsFunc(t.Mirrors, func(m *Mirror) bool { return t.stored[m.Name] != m.Record })
+	return !t.Unwritten() && !slices.ContainsFunc(t.Mirrors, func(m *Mirror) bool { return t.stored[m.Name] != m.record() })
 }
 
 // NextWrite returns the records if they must be written now. Written must follow.
@@ -264,32 +278,11 @@ func (t *Tracker) NextWrite(now time.Time) (Records, bool) {
 	if t.writing != nil || now.Before(t.retryAt) || t.Stored() {
 		return nil, false
 	}
-	t.writing = Records{}
+	records := Records{}
 	for _, m := range t.Mirrors {
-		if m.Record != arbiter.Unrecorded {
-			t.writing[m.Name] = m.Record
+		if r := m.record(); r != arbiter.Unrecorded {
+			records[m.Name] = r
 		}
 	}
-	// A write that fails or hangs may reach the disk all the same.
-	maps.DeleteFunc(t.stored, func(name string, r arbiter.Record) bool { return t.writing[name] != r })
-	return maps.Clone(t.writing), true
+	return t.begin(records), true
 }
-
-// Written takes the result of a write.
-func (t *Tracker) Written(now time.Time, ok bool) {
-	if t.retryAt = now.Add(retryWrite); ok {
-		t.stored, t.retryAt = t.writing, time.Time{}
-		t.testAt = now.Add(retryWrite)
-	}
-	t.writing = nil
-}
-
-// TestDisk has the records written again, unless a write has just succeeded. Unwritten shows the result.
-func (t *Tracker) TestDisk(now time.Time) {
-	if !t.Unwritten() && !now.Before(t.testAt) {
-		t.retryAt = now
-	}
-}
-
-// Unwritten reports whether the last write has failed or has not ended.
-func (t *Tracker) Unwritten() bool { return t.writing != nil || !t.retryAt.IsZero() }

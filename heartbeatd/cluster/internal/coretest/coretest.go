@@ -115,3 +115,5 @@ func (stub) AlertFenced(_, _ string)          {}
 func (stub) AlertNotFenced(_, _ string)       {}
 func (stub) Fenced(string)                    {}
 func (stub) ResumeStop()                      {}
+func (stub) Outdate(string)                   {}
+func (stub) WatchClients([]int)               {}

@@ -2,18 +2,20 @@ package policy
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // Claim is what speaks for and against one node keeping a contested group, or a class of groups.
 type Claim struct {
-	Maintenance bool // The node is in maintenance mode, so it stops nothing.
-	Runs        bool // Something of the group runs there. This counts only in maintenance mode.
-	Heartbeat   bool // The node runs Heartbeat 3.0.6, which does not know these rules.
-	Leftovers   bool // The node found the group running at its start. This counts only against Heartbeat 3.0.6.
-	Outvotes    bool // The node has won the vote of the witness against its peer (votes.Tally.Outvotes).
-	Failed      bool // The node could not start the group.
-	Took        bool // The node took the group over because the owner seemed dead.
-	Rank        int  // This is the node's place among the candidates. The preferred node has the lowest.
+	Maintenance bool        // The node is in maintenance mode, so it stops nothing.
+	Runs        bool        // Something of the group runs there. This counts only in maintenance mode.
+	Heartbeat   bool        // The node runs Heartbeat 3.0.6, which does not know these rules.
+	Leftovers   bool        // The node found the group running at its start. This counts only against Heartbeat 3.0.6.
+	Outvotes    bool        // The node has won the vote of the witness against its peer (votes.Tally.Outvotes).
+	Clients     arbiter.Use // How far the node has served clients from its own copy of a mirror (storage.State.Clients).
+	Failed      bool        // The node could not start the group.
+	Took        bool        // The node took the group over because the owner seemed dead.
+	Rank        int         // This is the node's place among the candidates. The preferred node has the lowest.
 }
 
 // GivesWay reports whether the node with the claim ours must give up the group. The first rule that applies decides.
@@ -30,6 +32,8 @@ func GivesWay(ours, theirs Claim) bool {
 		return theirs.Runs
 	case ours.Outvotes != theirs.Outvotes:
 		return theirs.Outvotes
+	case ours.Clients != theirs.Clients:
+		return ours.Clients < theirs.Clients
 	case ours.Failed != theirs.Failed:
 		return ours.Failed
 	case ours.Took != theirs.Took:

@@ -44,6 +44,7 @@ type Config struct {
 	PerGroup, FindStrays, FailedStay, NoResources, Alerts bool
 
 	Fencing, FenceInSteps, PauseWithoutQuorum, TrackCopies  bool
+	ManualFailover, FollowUses, QuorumImplied               bool
 	FenceDelay, FixedWatchdog, FailoverLease, FallbackLease time.Duration
 	Copies                                                  copies.Records
 

@@ -55,7 +55,11 @@ func newCarrierWatch(o Options) *carrierWatch {
 // check returns the event for the core, if anything has changed since the last one.
 func (w *carrierWatch) check(m netaddr.Machine) (ev cluster.Carriers, changed bool) {
 	for _, v := range w.vips {
-		if name := v.locate(m); !m.HasCarrier(name) {
+		name := v.locate(m)
+		if slices.Contains(w.links, name) && !slices.Contains(ev.ClientLinks, name) {
+			ev.ClientLinks = append(ev.ClientLinks, name)
+		}
+		if !m.HasCarrier(name) {
 			ev.Lost = append(ev.Lost, cluster.LostCarrier{Group: v.group, Resource: v.resource, Address: v.IP.String(), Interface: name})
 		}
 	}

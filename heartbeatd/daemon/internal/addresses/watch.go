@@ -52,6 +52,8 @@ type Watch struct {
 	look func() (netaddr.Machine, error) // Tests replace netaddr.Look.
 	poke chan struct{}
 
+	clients map[int]context.CancelFunc // These end the watches for the clients of each group.
+
 	mu     sync.Mutex
 	groups map[int]*watchedGroup
 }
@@ -75,7 +77,7 @@ const (
 
 // New returns a Watch that works from Start until ctx ends.
 func New(ctx context.Context, o Options) *Watch {
-	return &Watch{o: o, ctx: ctx, look: netaddr.Look, poke: make(chan struct{}, 1), groups: map[int]*watchedGroup{}}
+	return &Watch{o: o, ctx: ctx, look: netaddr.Look, poke: make(chan struct{}, 1), groups: map[int]*watchedGroup{}, clients: map[int]context.CancelFunc{}}
 }
 
 // Of returns the virtual IPs of a group.

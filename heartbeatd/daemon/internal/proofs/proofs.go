@@ -55,7 +55,7 @@ func New(deps Deps) *Prober {
 // Start plans the probes. It returns their source of evidence, which the monitors use too.
 func (s *Prober) Start(groups []resource.Group, monitored func(group, resource int) bool, runner *resource.Runner, start func(*exec.Cmd) error) *evidence.Host {
 	ext := s.Conf.Ext
-	plan := proof.Plan{Enabled: ext.Proofs, Exclude: ext.ProofsExclude}
+	plan := proof.Plan{Enabled: ext.Proofs, Exclude: ext.ProofsExclude, Gap: s.Conf.Gap()}
 	for g, group := range groups {
 		var specs []catalog.Spec
 		for _, r := range group.Resources {
@@ -77,6 +77,7 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 	if node := s.Conf.HA.Node; plan.Enabled {
 		s.Loop.Go(func() { s.watchShutdowns(plan.Moving) })
 		s.Loop.Go(func() { s.watchBonds(node, plan.Exclude) })
+		s.Loop.Go(func() { s.watchSetup(groups) })
 	}
 	return s.host
 }

@@ -4,6 +4,7 @@
 package resources
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -91,7 +92,14 @@ func (m *Manager) Run(a cluster.Run, core Core) {
 		}
 		wait()
 		prepare()
-		m.Loop.Post(m.scripts.Do(m.Loop.Context(), a, env, stopped, clients))
+		done := m.scripts.Do(m.Loop.Context(), a, env, stopped, clients)
+		if a.Kind == cluster.Release && len(drbd.Uses(m.Groups...)) > 0 {
+			// The message that releases a group must say whether its mirror has taken writes alone.
+			ctx, cancel := context.WithTimeout(m.Loop.Context(), time.Second)
+			m.Mirrors.Refresh(ctx)
+			cancel()
+		}
+		m.Loop.Post(done)
 		if a.Kind == cluster.Acquire {
 			m.Mirrors.LookClosely() // The short stop time applies only once the core knows of the promotion.
 		}

@@ -17,7 +17,7 @@ type copiesFile struct {
 
 const copiesVersion = 1
 
-// LoadCopies reads hb_copies. Without track_copies it removes the file, which would be wrong when that is set again.
+// LoadCopies reads hb_copies. If no records are kept, it removes the file, which would be wrong when they are kept again.
 func (s *Store) LoadCopies(file durable.File, tracked bool) cluster.CopyRecords {
 	if !tracked {
 		s.Remove(file)

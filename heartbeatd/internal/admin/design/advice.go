@@ -7,14 +7,14 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 )
 
-// Advice returns the findings of hb check about the settings of two nodes with a mirror, a fence device or a witness.
+// Advice returns the findings of hb check about the settings of more than two nodes, or of two with a mirror, a fence device or a witness.
 // Of the operator's values, it mentions only those that turn a protection off. node is where drbdd.cf was read.
 func (c Cluster) Advice(node string) (found config.Findings) {
 	if needs := c.builder().fastNeeds(); c.Timings == Fast && needs != "" {
 		found = config.Findings{{Level: config.Warn, Stage: config.StageCheck, Pos: config.Pos{File: config.FaultsTopic},
 			Text: "the fast timings need " + needs, Remedy: `run "hb tune" to get the normal timings`}}
 	}
-	if c.Nodes != 2 || len(c.Mirrors)+len(c.Devices) == 0 && c.Witness == "" {
+	if c.Nodes < 2 || c.Nodes == 2 && len(c.Mirrors)+len(c.Devices) == 0 && c.Witness == "" {
 		return found
 	}
 	add := func(t Topic, command string) {
@@ -25,6 +25,7 @@ func (c Cluster) Advice(node string) (found config.Findings) {
 		found = append(found, config.Finding{Level: config.Info, Stage: config.StageCheck, Pos: config.Pos{File: config.FaultsTopic},
 			Text: text, Remedy: fmt.Sprintf("run %q to get %s", command, t.Wanted())})
 	}
+	c.NoFreeze = false
 	d := c.Tune()
 	for _, t := range Topics(d.Changes) {
 		add(t, "hb tune")

@@ -21,19 +21,11 @@ func Read(set files.Set, env files.Env) (Cluster, error) {
 	return Of(conf, mirrors, set[DrbddCF]), nil
 }
 
-// Follow returns next with the settings that follow from what it has gained or lost since old. read describes each of them.
-func Follow(old, next files.Set, env files.Env, read func(files.Set, files.Env) (Cluster, error)) (files.Set, Difference, error) {
-	before, err := read(old, env)
-	if err != nil {
-		return nil, Difference{}, err
-	}
-	after, err := read(next, env)
-	if err != nil {
-		return nil, Difference{}, err
-	}
+// Follow returns the files of after with the settings that follow from what that cluster has gained or lost.
+func Follow(before, after Cluster, next files.Set, env files.Env) (files.Set, Difference, error) {
 	before.Present = after.Present
 	d := Diff(before, after)
-	next, err = Apply(next, env, d.Changes)
+	next, err := Apply(next, env, d.Changes)
 	return next, d, err
 }
 
@@ -71,10 +63,17 @@ func Apply(set files.Set, env files.Env, changes []Change) (files.Set, error) {
 			next[name] = bootComments.Replace(text)
 		}
 	}
+	if i := slices.IndexFunc(changes, func(c Change) bool { return c.Key == noQuorumKey }); i >= 0 {
+		old, now := waitsForOperator, stopsWithoutVote
+		if changes[i].Value == "freeze" {
+			old, now = now, old
+		}
+		next[noQuorumKey.File] = strings.Replace(next[noQuorumKey.File], old, now, 1)
+	}
 	return next, nil
 }
 
-// bootComments corrects the only comment of hb init that depends on its value.
+// bootComments corrects a comment of hb init that depends on its value.
 var bootComments = strings.NewReplacer(
 	"3;                # "+waitsAtBoot, "3;                # "+asksAtBoot,
 	"0;                # at boot, heartbeat asks the witness whether this copy is current", "0;                # "+waitsAtBoot,

@@ -30,7 +30,10 @@ type Cluster struct {
 	Clients bool     // The cluster has a virtual IP or several groups.
 	Legacy  bool     // It has auto_failback legacy.
 	Timings Timings
-	NoDrbdd bool // The mirrors may run on the kernel's DRBD, so drbdd.cf gets no settings.
+	// NoFreeze says that two nodes without proof take over on silence: their files have always done so, or one runs 0.6.0,
+	// which refuses no_quorum freeze without a witness.
+	NoFreeze bool
+	NoDrbdd  bool // The mirrors may run on the kernel's DRBD, so drbdd.cf gets no settings.
 	// Pausable says that all groups are known to be pausable, and that the watchdogs are fast enough. Files cannot show that.
 	Pausable bool
 

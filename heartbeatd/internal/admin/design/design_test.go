@@ -25,7 +25,7 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-// initialized returns the files of hb init. The options are fence, witness, bucket, mirror, pausable, slow, fast, two services, and lines for --set.
+// initialized returns the files of hb init. The options are 0.6.0, fence, witness, bucket, mirror, pausable, slow, fast, two services, and lines for --set.
 func initialized(t *testing.T, options ...string) files.Set {
 	t.Helper()
 	a := &setup.Answers{Links: []string{"eth0", "eth1"}, Keys: []byte(keys), Secret: "secret"}
@@ -40,6 +40,8 @@ func initialized(t *testing.T, options ...string) files.Set {
 			must(t, a.SetDisk("/dev/sdb:/srv"))
 		case "bucket":
 			must(t, a.SetWitness("s3://example-ha/db endpoint=https://s3.example.org secrets=/etc/ha.d/bucket.secrets"))
+		case "0.6.0":
+			a.NoFreeze = true
 		case "pausable":
 			a.Pausable = true
 		case "slow", "fast":
@@ -74,7 +76,7 @@ func inStages(t *testing.T, set files.Set, d design.Difference) files.Set {
 		was, is := read(t, set), read(t, next)
 		for _, pair := range [][2]design.Cluster{{was, is}, {is, was}} {
 			own, peer := pair[0].Present, pair[1].Present
-			votes := strings.HasPrefix(peer[design.Directive("no_quorum")], "stop")
+			votes := peer[design.Directive("no_quorum")] != "" // With freeze, the operator votes.
 			switch {
 			case own[design.Option("r0", "wfc-timeout")] == "3" && (!votes && len(pair[1].Devices) == 0 || peer[design.Directive("track_copies")] != "yes"):
 				t.Errorf("stage %d: a node may boot alone with old data: %v beside %v", stage, own, peer)
@@ -93,7 +95,7 @@ func setWitness(t *testing.T, set files.Set, witness string) (files.Set, design.
 	t.Helper()
 	before := read(t, set)
 	after := before
-	after.Witness = witness
+	after.Witness, after.NoFreeze = witness, false
 	d := design.Diff(before, after)
 	return inStages(t, set, d), d
 }
@@ -146,8 +148,37 @@ func TestWitnessComesAndGoes(t *testing.T) {
 				t.Errorf("a comment is out of date:\n%s", added["drbd.conf"])
 			}
 			removed, _ := setWitness(t, with, "")
+			if comment := "waits for hb takeover"; strings.Contains(added["haext.cf"], comment) || strings.Contains(removed["haext.cf"], comment) != strings.Contains(without["haext.cf"], comment) {
+				t.Errorf("a comment is out of date:\n%s\n%s", added["haext.cf"], removed["haext.cf"])
+			}
 			wantSettings(t, removed, without, "watchdog")
 		})
+	}
+}
+
+func TestOnlyTuneMakesAnOlderPairWaitForTheOperator(t *testing.T) {
+	set := initialized(t, "mirror", "0.6.0")
+	c := read(t, set)
+	if changes := names(c.Tune().Changes); changes != "" {
+		t.Errorf("beside 0.6.0, %s change", changes)
+	}
+	if advice := fmt.Sprint(c.Advice("a")); !strings.Contains(advice, "no_quorum freeze") {
+		t.Errorf("the advice is %s", advice)
+	}
+	c.NoFreeze = false
+	wantSettings(t, inStages(t, set, c.Tune()), initialized(t, "mirror"))
+
+	c = read(t, initialized(t, "mirror", "no_quorum ignore"))
+	c.NoFreeze = false
+	if changes := names(c.Tune().Changes); changes != "" {
+		t.Errorf("with no_quorum ignore, %s change", changes)
+	}
+}
+
+func TestThreeNodesUseTheirMajority(t *testing.T) {
+	got := design.Cluster{Nodes: 3, Links: 1}.Settings()
+	if policy, device := got.Get(design.Directive("no_quorum")).Value, got.Get(design.Directive("watchdog")).Value; !strings.HasPrefix(policy, "stop ") || device != design.Watchdog {
+		t.Errorf("no_quorum is %q, and watchdog is %q", policy, device)
 	}
 }
 
@@ -161,7 +192,7 @@ func TestOperatorsValuesAreKeptAndFollowed(t *testing.T) {
 		{"drbd.conf", "timeout 50;", "timeout 45;", "timeout ping-int connect-int", "ping-int 6;"},
 		{"drbd.conf", " wfc-timeout 0;", " wfc-timeout 60;", "wfc-timeout", "degr-wfc-timeout 3;"},
 	} {
-		set := initialized(t, "mirror")
+		set := initialized(t, "mirror", "0.6.0")
 		set[c.file] = strings.Replace(set[c.file], c.old, c.own, 1)
 		next, d := setWitness(t, set, "w")
 		all := next["ha.cf"] + next["haext.cf"] + next["drbd.conf"]

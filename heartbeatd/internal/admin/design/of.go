@@ -25,6 +25,7 @@ func Of(conf *config.Config, mirrors *drbd.Config, drbddCF string) Cluster {
 			c.Present[scrubKey(words[1])] = words[2]
 		}
 	}
+	c.NoFreeze = c.Present[noQuorumKey] != "freeze"
 	c.findOwn()
 	c.readChecks(conf.Ext.Monitors)
 	return c
@@ -107,6 +108,9 @@ func (c *Cluster) findOwn() {
 			c.Own[k] = c.Present[k]
 		}
 	}
+	if c.Witness != "" && c.Present[noQuorumKey] == "freeze" { // hb writes that only without a witness.
+		c.Own[noQuorumKey] = "freeze"
+	}
 }
 
 // written returns what hb has written for the cluster: before it had all of its present protection, or in an older
@@ -119,6 +123,10 @@ func (c Cluster) written() (list []Values) {
 					stage := c
 					stage.Devices, stage.Witness, stage.Own, stage.Links = devices, witness, own, links
 					for _, stage.Pausable = range slices.Compact([]bool{false, witness != ""}) {
+						list = append(list, stage.Settings().values())
+					}
+					if stage.NeedsOperator() {
+						stage.NoFreeze = !stage.NoFreeze
 						list = append(list, stage.Settings().values())
 					}
 				}

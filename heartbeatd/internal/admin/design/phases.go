@@ -38,7 +38,7 @@ func (d Difference) stageOf(c Change, next Values) Stage {
 	switch {
 	case c.File == DrbddCF:
 		return Drbdd
-	case c.Name == "respawn":
+	case c.Name == "respawn", c.Name == "initdead" && losesWitness && next.time(c.Name) > d.present.time(c.Name):
 		return Prepare
 	case c.Name == "keepalive" && d.present.time("keepalive") > time.Second: // A peer that answers rarely would look dead.
 		return Prepare
@@ -55,6 +55,8 @@ func (d Difference) stageOf(c Change, next Values) Stage {
 		return Prepare
 	case slices.Contains(BootWaits, c.Name) && c.Value == bootWait, c.Name == "failover_lease" && c.Value != "":
 		return Rely
+	case c.Key == witnessKey && next[noQuorumKey] == "freeze": // Beside a witness, that policy would still use it.
+		return Protect
 	case losesWitness && c.Name != "no_quorum" && c.Name != "no_quorum_pause": // The witness line shows that the removal is not finished.
 		return Rely
 	}

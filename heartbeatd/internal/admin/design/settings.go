@@ -62,6 +62,7 @@ func (c Cluster) Settings() Settings {
 	b.groups()
 	b.fenceDevices()
 	b.witness()
+	b.withoutWitness()
 	b.mirrors()
 	b.shortenStopTime()
 	b.drbdd()
@@ -72,6 +73,7 @@ func (c Cluster) Settings() Settings {
 type builder struct {
 	Cluster
 	votes      bool // The witness is used.
+	waits      bool // There is no other proof, so a failover waits for the operator.
 	arbitrated bool // A wrong verdict on the peer cannot create a second owner.
 	effective  Values
 	list       Settings
@@ -80,7 +82,13 @@ type builder struct {
 func (c Cluster) builder() *builder {
 	policy, chosen := c.Own[noQuorumKey]
 	votes := c.Witness != "" && (!chosen || policy != "" && policy != "ignore")
-	return &builder{Cluster: c, votes: votes, arbitrated: votes || len(c.Devices) > 0, effective: c.Own.clone()}
+	waits := c.NeedsOperator() && !c.NoFreeze && (!chosen || policy == "freeze")
+	return &builder{Cluster: c, votes: votes, waits: waits, arbitrated: votes || waits || len(c.Devices) > 0, effective: c.Own.clone()}
+}
+
+// NeedsOperator reports whether only the operator could prove that a silent peer no longer writes to a mirror.
+func (c Cluster) NeedsOperator() bool {
+	return c.Nodes == 2 && len(c.Mirrors) > 0 && c.Witness == "" && len(c.Devices) == 0 && !c.Legacy
 }
 
 // set returns the value that is in effect, which may be the operator's.
@@ -137,9 +145,27 @@ func (b *builder) witness() {
 	if !b.votes {
 		return
 	}
-	b.set(Directive("watchdog"), Watchdog, "reboot a node that hangs", "a node that hangs may still run its services after the peer has taken over")
+	b.watchdog()
 	if len(b.Mirrors) > 0 && strings.HasPrefix(policy, "stop") {
 		b.set(Directive("no_quorum_pause"), "yes", "pause the services during a network outage, instead of rebooting", "if the whole network fails, the active node reboots")
+	}
+}
+
+func (b *builder) watchdog() {
+	b.set(Directive("watchdog"), Watchdog, "reboot a node that hangs", "a node that hangs may still run its services after the peer has taken over")
+}
+
+// withoutWitness keeps silence from being taken for proof.
+func (b *builder) withoutWitness() {
+	switch {
+	case b.NeedsOperator() && !b.NoFreeze:
+		b.set(noQuorumKey, "freeze", waitsForOperator, "if the nodes lose contact, both write to their own copies of a mirror")
+	case b.Nodes > 2 && !b.Legacy:
+		policy := b.set(noQuorumKey, fmt.Sprintf("stop %ds", StopSeconds(b.effective.time("deadtime"))),
+			"a node that has lost the majority stops its services in this time", "a node that is cut off may keep its services, while the majority starts them too")
+		if strings.HasPrefix(policy, "stop") {
+			b.watchdog()
+		}
 	}
 }
 
@@ -162,7 +188,7 @@ func (b *builder) mirrors() {
 		b.bootWaits(mirror, tracks && suspends)
 		b.timeouts(mirror)
 	}
-	if b.Witness == "" && tracks && anySuspends && b.Timings != Slow && !slices.ContainsFunc(b.Devices, arbiter.MayFenceGuest) {
+	if b.Witness == "" && len(b.Devices) > 0 && tracks && anySuspends && b.Timings != Slow && !slices.ContainsFunc(b.Devices, arbiter.MayFenceGuest) {
 		ha := &config.HA{Deadtime: b.effective.time("deadtime"), Keepalive: b.effective.time("keepalive")}
 		if b.isFast() { // A standby may wait for three times stonith_delay, which does not shrink.
 			ha.Keepalive, ha.Deadtime = duration(twoLinksTimings[0]), duration(twoLinksTimings[2])
@@ -211,6 +237,9 @@ func (b *builder) fencing(mirror string, hasDopd bool) (suspends bool) {
 const (
 	waitsAtBoot = "at boot, wait for the peer, which may have newer data"
 	asksAtBoot  = "at boot, heartbeat checks whether this copy is current"
+
+	stopsWithoutVote = "a node that has lost its peer and the witness's vote stops its services in this time"
+	waitsForOperator = "the standby cannot tell a dead peer from a broken link, so it waits for hb takeover --off"
 )
 
 // bootWaits are short only if heartbeat keeps a stale copy from being promoted. It must then start, to request the vote

@@ -58,7 +58,7 @@ func (c Cluster) AssumePausable() Cluster {
 
 func (b *builder) noQuorum(stop int) Setting {
 	s := Setting{Key: noQuorumKey, Value: fmt.Sprintf("stop %ds", stop),
-		Reason: "a node that has lost its peer and the witness's vote stops its services in this time",
+		Reason: stopsWithoutVote,
 		Cost:   "a node that has lost quorum has less time to stop its services before it reboots"}
 	switch have := b.Present[s.Key]; {
 	case have == "freeze":

@@ -61,6 +61,8 @@ func (c Cluster) CheckTimings() error {
 // fastNeeds returns what the cluster lacks for Fast, or "".
 func (b *builder) fastNeeds() string {
 	switch {
+	case b.waits:
+		return "fence devices or a witness, because a failover would still wait for the operator"
 	case !b.arbitrated:
 		return "fence devices or a witness, because a short stall would cause a split brain"
 	case b.Links < 2:
@@ -102,7 +104,7 @@ func (b *builder) timings() {
 	best := general
 	switch {
 	case b.Timings == Slow || !b.arbitrated:
-	case b.Timings == Fast && b.Links > 1:
+	case b.Timings == Fast && b.fastNeeds() == "":
 		best = fastTimings
 	case b.Links > 1:
 		best = twoLinksTimings

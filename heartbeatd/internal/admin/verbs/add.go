@@ -252,6 +252,11 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 	if err := c.nameDisks(ctx, answers); err != nil {
 		return nil, err
 	}
+	if before := design.Of(conf, nil, ""); answers.Disk != "" && len(before.Mirrors) == 0 && before.NoFreeze {
+		if answers.NoFreeze, err = refusesFreeze(ctx, c.Session); err != nil {
+			return nil, err
+		}
+	}
 	job := answers.Job()
 	job.Adds, job.Former, job.Provided = true, former, append(job.Provided, storage.Provided(conf)...)
 	if former != nil {

@@ -258,6 +258,9 @@ func (i *initializing) begin(ctx context.Context, old *initRecord) error {
 	if err := list.understood(a.Nodes[0].Name); err != nil {
 		return usageError("%v", err)
 	}
+	if err := i.refuseNodeAsWitness(a, list); err != nil {
+		return err
+	}
 	i.warnOfGaps(a)
 	i.Printf("%s", a.ExpectedOutage())
 	if i.apply {

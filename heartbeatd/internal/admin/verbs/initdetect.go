@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/setup"
@@ -35,6 +36,10 @@ func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
 	reached := (i.apply || i.offers() && i.Here.IsRoot() && i.site.Systemd) && i.Local == a.Nodes[0].Name && i.reach(ctx, a.Job()) == nil // The preflight reports a failed login.
 	if reached && a.Disk != "" {
 		if err := i.nameDisks(ctx, a); err != nil {
+			return err
+		}
+		var err error
+		if a.NoFreeze, err = refusesFreeze(ctx, i.Session); err != nil {
 			return err
 		}
 	}
@@ -176,6 +181,23 @@ func (i *initializing) otherAddress(addr netip.Addr) netip.Addr {
 	return own[other].Addr()
 }
 
+// refuseNodeAsWitness resolves names only where the files are for this machine.
+func (i *initializing) refuseNodeAsWitness(a *setup.Answers, list initFiles) error {
+	var env config.Env
+	if i.usual() {
+		env = i.Here.Env()
+	}
+	var nodes []netip.Addr
+	for _, n := range a.Nodes {
+		nodes = append(nodes, n.Addr, n.Replication)
+	}
+	conf, _ := list.load(a.Nodes[0].Name)
+	if why := conf.WitnessOnNode(env, nodes...); why != "" {
+		return usageError("--witness: %s; name a third host", why)
+	}
+	return nil
+}
+
 // warnOfGaps names the protection that the cluster will lack.
 func (i *initializing) warnOfGaps(a *setup.Answers) {
 	if targets := a.Undeliverable(); len(targets) > 0 {
@@ -195,6 +217,7 @@ func (i *initializing) warnOfGaps(a *setup.Answers) {
 		i.Printf("Warning: %s", text)
 	}
 	if a.Disk != "" && len(a.Nodes) > 1 && !a.Job().Fenced && a.Witness == "" {
-		i.Printf("Warning: with neither a fence device nor a witness, both nodes write to their disks if all links between them fail (split brain).")
+		conf, _ := initFiles(a.Files()).load(a.Nodes[0].Name)
+		i.Printf("%s", setup.WithoutProof(conf.Gap()))
 	}
 }

@@ -79,7 +79,7 @@ func (c *call) addNode(ctx context.Context) error {
 	}
 	change.Show(c.Session, n.current, n.fenced)
 	if len(n.mirrors) > 0 && !n.conf.HA.FencingConfigured() && n.conf.Ext.Quorum.Witness == "" {
-		c.Printf(`Warning: a failure of all links would cause a split brain. Add --fence, or run "hb witness HOST" afterwards.`)
+		c.Printf("%s", setup.WithoutProof(n.conf.Gap()))
 	}
 	return c.Do(ctx, steps)
 }
@@ -180,6 +180,11 @@ func (n *newcomer) editFiles(ctx context.Context) (err error) {
 	}
 	if err := n.chooseDisks(ctx); err != nil {
 		return err
+	}
+	if len(conf.HA.Nodes) == 1 { // The new node must not take the mirrors over on silence.
+		if n.joined, _, err = n.withGroupSettings(ctx, n.current, n.joined); err != nil {
+			return err
+		}
 	}
 	if n.drbdConf, err = n.joined.DRBD(n.Env(), n.Local); err != nil {
 		return err

@@ -171,6 +171,9 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 		return err
 	}
 	v, err := r.status(ctx)
+	if err == nil {
+		err = requireMajorityWithout(&v, node)
+	}
 	if err != nil || change.GroupsOn(&v, node) == 0 && v.Health.Severity != health.Busy {
 		return err // The command may be what repairs this node, so it need not be healthy.
 	}
@@ -196,6 +199,19 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 		}
 	}
 	return r.awaitRecovery(ctx)
+}
+
+// requireMajorityWithout refuses to stop a node without which the others would have to stop their groups.
+func requireMajorityWithout(v *cluster.View, node string) error {
+	q := v.Quorum
+	if q == nil || q.Witness != nil || slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == node && n.Status == "dead" }) {
+		return nil
+	}
+	others := slices.DeleteFunc(slices.Clone(v.Nodes), func(n cluster.NodeView) bool { return n.Name == node || n.Status != "active" || n.Left })
+	if 2*len(others) <= q.Expected {
+		return fmt.Errorf("%s is left alone, because the cluster would lose its majority without it; start the other nodes, and repeat the command", node)
+	}
+	return nil
 }
 
 // requireSameVersions waits until the target has compared what the last command has installed.

@@ -92,7 +92,7 @@ func (c *call) withFencing(ctx context.Context, set files.Set) (files.Set, error
 	if next, err = c.withManagementLinks(ctx, next, conf.HA, a.ManagementHosts()); err != nil {
 		return nil, err
 	}
-	next, d, err := design.Follow(set, next, c.Env(), design.Read)
+	next, d, err := c.withGroupSettings(ctx, set, next)
 	c.nameKept(d)
 	return next, err
 }

@@ -92,10 +92,14 @@ func (c *call) editAs(ctx context.Context, verb string, set files.Set) (files.Se
 	if verb == "fenced node" {
 		c.options = map[string][]string{"fence": bmcs}
 	}
-	if set, err = withNode(set, c.Env(), server{name: "a"}, server{name: "b"}, netip.MustParseAddr("198.51.100.12")); err != nil {
+	joined, err := withNode(set, c.Env(), server{name: "a"}, server{name: "b"}, netip.MustParseAddr("198.51.100.12"))
+	if err == nil {
+		joined, _, err = c.withGroupSettings(ctx, set, joined)
+	}
+	if err != nil {
 		return nil, err
 	}
-	return c.withFencing(ctx, set)
+	return c.withFencing(ctx, joined)
 }
 
 // statements returns all that the files say, in an order that does not depend on theirs.
@@ -235,7 +239,7 @@ func TestWitness(t *testing.T) {
 
 func TestWitnessRemoval(t *testing.T) {
 	scenario{world: witnessed, node: "a", line: "witness --remove -y",
-		check: uses("!witness w", "!no_quorum", "!track_copies", "deadtime 10", " wfc-timeout 0;", "resource-only", "watchdog")}.explore(t)
+		check: uses("!witness w", "no_quorum freeze", "track_copies yes", "deadtime 3", " wfc-timeout 3;", "resource-and-stonith", "watchdog")}.explore(t)
 }
 
 func TestWitnessSituations(t *testing.T) {
@@ -261,7 +265,7 @@ func TestWitnessSituations(t *testing.T) {
 		w.Nodes["b"].Mirrors["r0"].StandAlone = false
 		replaceOnPair(t, w, " wfc-timeout 3;", " wfc-timeout 5;")
 		hb(t, w, "a", "witness --remove -y")
-		uses("!witness w", " wfc-timeout 0;", "!wfc-timeout 5", "deadtime 12")(t, w)
+		uses("!witness w", "no_quorum freeze", "deadtime 12")(t, w)
 	})
 }
 

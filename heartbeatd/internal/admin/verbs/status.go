@@ -27,7 +27,7 @@ var statusVerb = verb{
 	Details: `The status first says whether each group is up, and where. The worst problem follows, with the next command and its
 effects. Each further problem gets one line. If heartbeat is not running on the local node, root gets the status of a peer.
 
-The exit code is 0 if the status is OK, and 1 if it is BUSY, WARNING or CRITICAL. hb_mon(8) explains these words and the
+The exit code is 0 if the status is OK, and 1 if it is BUSY, WARNING or CRITICAL. --wait also ends with 0 if the only warning is about a missing witness or quorum. hb_mon(8) explains these words and the
 kinds of problems, and has a check for monitoring systems. An interrupted verb is a warning until another verb has run.
 
 To get the status as a web page, add a line such as "metrics :9664" to haext.cf, and run "hb apply".
@@ -64,8 +64,9 @@ func showStatus(ctx context.Context, c *call, read func() overview.Status) error
 	if c.has("json") {
 		waiter.Out = io.Discard
 	}
+	waits := c.has("wait") || c.has("timeout")
 	unfinished := waiter.Await(ctx, time.Duration(seconds)*time.Second, func() (string, error) {
-		if s = read(); !s.MayImprove() || !c.has("wait") && !c.has("timeout") {
+		if s = read(); !s.MayImprove() || s.Settled() || !waits {
 			return "", nil
 		}
 		return awaited(s), nil
@@ -79,7 +80,7 @@ func showStatus(ctx context.Context, c *call, read func() overview.Status) error
 	if i := run.Interrupted(ctx, c.network, c.Dir); i.Text != "" {
 		s = withInterruption(s, i)
 	}
-	if err := cmp.Or(printStatus(c, s), unfinished); err != nil || s.Severity == health.OK {
+	if err := cmp.Or(printStatus(c, s), unfinished); err != nil || s.Severity == health.OK || waits && s.Settled() {
 		return err
 	}
 	return exitFailed

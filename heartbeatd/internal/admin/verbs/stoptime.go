@@ -3,10 +3,12 @@ package verbs
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
@@ -21,6 +23,24 @@ func (c *call) pausableOn(ctx context.Context, conf *config.Config, nodes []stri
 		watchdogs = append(watchdogs, w)
 	}
 	return design.Pausable(conf, c.Here.PausableGroups(ctx, conf), watchdogs...), ctx.Err()
+}
+
+// refusesFreeze returns design.Cluster.NoFreeze for a cluster that would get no_quorum freeze now. A node that is left out
+// may have 0.6.0.
+func refusesFreeze(ctx context.Context, s *run.Session) (bool, error) {
+	if slices.ContainsFunc(s.Nodes, func(node string) bool { return s.Unreachable(node) != nil }) {
+		return true, nil
+	}
+	node, err := s.NodeBefore(ctx, "0.7.0")
+	return node != "", err
+}
+
+// withFreeze lets a cluster wait for the operator, if it needs that and its nodes can.
+func (c *call) withFreeze(ctx context.Context, cluster design.Cluster) (_ design.Cluster, err error) {
+	if cluster.NeedsOperator() && cluster.NoFreeze {
+		cluster.NoFreeze, err = refusesFreeze(ctx, c.Session)
+	}
+	return cluster, err
 }
 
 // examine is design.Read with what only the nodes know.
@@ -52,7 +72,18 @@ func (c *call) warnOfStopTime(ctx context.Context) {
 	}
 }
 
-// withGroupSettings returns next with the settings that follow from its new group.
+// withGroupSettings returns next with the settings that follow from its new group, node or fence devices.
 func (c *call) withGroupSettings(ctx context.Context, old, next files.Set) (files.Set, design.Difference, error) {
-	return design.Follow(old, next, c.Env(), func(set files.Set, _ files.Env) (design.Cluster, error) { return c.examine(ctx, set) })
+	before, err := c.examine(ctx, old)
+	if err != nil {
+		return nil, design.Difference{}, err
+	}
+	after, err := c.examine(ctx, next)
+	if err == nil && !before.NeedsOperator() { // Otherwise that is left to hb tune.
+		after, err = c.withFreeze(ctx, after)
+	}
+	if err != nil {
+		return nil, design.Difference{}, err
+	}
+	return design.Follow(before, after, next, c.Env())
 }

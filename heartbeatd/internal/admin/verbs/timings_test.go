@@ -65,7 +65,7 @@ func TestFastTimingsSituations(t *testing.T) {
 
 		w = fastPair(t)
 		hb(t, w, "a", "witness --remove -y")
-		uses("deadtime 10\n", "keepalive 1\n", "!timeout 15;")(t, w)
+		uses("deadtime 3\n", "keepalive 0.5\n", "!timeout 15;")(t, w)
 	})
 }
 

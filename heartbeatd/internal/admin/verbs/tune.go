@@ -76,7 +76,10 @@ func (c *call) tune(ctx context.Context) error {
 			return err
 		}
 	}
-	cluster := c.withChoices(design.Of(conf, mirrors, linked[design.DrbddCF]))
+	cluster, err := c.withFreeze(ctx, c.withChoices(design.Of(conf, mirrors, linked[design.DrbddCF])))
+	if err != nil {
+		return err
+	}
 	if err := c.checkTimings(cluster); err != nil {
 		return err
 	}

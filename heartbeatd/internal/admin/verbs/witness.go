@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net"
+	"net/netip"
 	"path"
 	"slices"
 	"strings"
@@ -21,6 +23,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/getopt"
 )
 
@@ -145,7 +148,7 @@ func (c *call) addWitness(ctx context.Context, value string) error {
 	if conf, err = final.Config(c.Env()); err != nil {
 		return err
 	}
-	if err := c.checkNodesForWitness(ctx, conf); err != nil {
+	if err := cmp.Or(c.refuseNodeAsWitness(ctx, conf), c.checkNodesForWitness(ctx, conf)); err != nil {
 		return err
 	}
 	steps, err := c.prepareWitness(ctx, conf, final[config.AuthkeysName])
@@ -174,12 +177,36 @@ func (c *call) addWitness(ctx context.Context, value string) error {
 	return err
 }
 
+// refuseNodeAsWitness compares addresses, because a node has many spellings.
+func (c *call) refuseNodeAsWitness(ctx context.Context, conf *config.Config) error {
+	if conf.Ext.Quorum.HasBucket() {
+		return nil
+	}
+	var nodes []netip.Addr
+	for _, node := range c.Nodes {
+		s, err := c.server(ctx, node, conf.HA)
+		if err != nil {
+			return err
+		}
+		for _, p := range slices.Concat(slices.Collect(maps.Values(s.addresses))...) {
+			nodes = append(nodes, p.Addr())
+		}
+	}
+	if why := conf.WitnessOnNode(c.Env().Heartbeat, nodes...); why != "" {
+		return usageError("%s; name a third host", why)
+	}
+	return nil
+}
+
 func (c *call) checkNodesForWitness(ctx context.Context, conf *config.Config) error {
 	device, name := conf.HA.Watchdog, conf.Ext.Quorum.WitnessHost()
 	for _, node := range c.Nodes {
 		watchdog, err := c.On(node).Watchdog(ctx, device)
 		if problem, remedy := watchdog.Obstacle(device); err != nil || device != "" && problem != "" {
 			return cmp.Or(err, fmt.Errorf("%s: %s; %s", node, problem, remedy))
+		}
+		if name == "" {
+			continue
 		}
 		if found, err := c.On(node).Resolves(ctx, name); !found {
 			return cmp.Or(err, fmt.Errorf("%s: %s cannot be resolved; add it to /etc/hosts, or use its address", node, name))
@@ -316,6 +343,9 @@ func (c *call) removeWitness(ctx context.Context) error {
 	before := design.Of(conf, mirrors, "").Reset(append([]string{"no_quorum", "no_quorum_pause"}, design.BootWaits...)...)
 	after := before
 	after.Witness = ""
+	if after, err = c.withFreeze(ctx, after); err != nil {
+		return err
+	}
 	d := design.Diff(before, after)
 	stages, err := c.stages(current, d)
 	if err != nil {
@@ -326,8 +356,8 @@ func (c *call) removeWitness(ctx context.Context) error {
 	}
 	change.Show(c.Session, current, stages[design.Rely])
 	c.nameKept(d)
-	if !conf.HA.FencingConfigured() {
-		c.Printf("Warning: without a witness or a fence device, a failure of all links causes a split brain.")
+	if left, err := stages[design.Rely].Config(c.Env()); err == nil && !conf.HA.FencingConfigured() {
+		c.Printf("%s", setup.WithoutProof(left.Gap()))
 	}
 	err = c.Do(ctx, slices.Concat(
 		c.applyStep("Apply the timings that are safe without a witness.", current, stages[design.Prepare]),

@@ -78,3 +78,8 @@ func Starting() Problem {
 func (s Status) MayImprove() bool {
 	return len(s.Problems) > 0 && !oneOf(s.Problems[0].Kind, kindNoCluster, kindNoAccess)
 }
+
+// Settled reports whether the cluster is as healthy as its setup allows.
+func (s Status) Settled() bool {
+	return s.Severity == health.OK || len(s.Problems) > 0 && !slices.ContainsFunc(s.Problems, func(p Problem) bool { return !problem.Of(p.Kind).Is(problem.Standing) })
+}

@@ -53,6 +53,8 @@ func Of(v cluster.View) Status {
 	s.FenceDrills, s.WatchdogDrills = v.FenceDrills, v.WatchdogDrills
 	if len(s.Nodes) == 1 {
 		s.Notes = append(s.Notes, "There is no standby yet. To add one, run: hb node add NODE")
+	} else if s.Severity == health.OK && len(s.Nodes) > 2 && v.Quorum == nil {
+		s.Notes = append(s.Notes, "The nodes do not use their majority, so a network failure can run a group twice. See: hb tune")
 	} else if s.Severity == health.OK && len(s.Nodes) == 2 && len(s.Mirrors) > 0 && !v.Fencing && v.Quorum == nil {
 		s.Notes = append(s.Notes, "Without a fence device or a witness, a network failure can cause a split brain. See: hb help witness")
 	}

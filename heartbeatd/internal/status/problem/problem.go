@@ -68,6 +68,7 @@ const (
 	Advisory          // It neither holds up a verb nor takes a change back, which may only have made it visible.
 	Unreached         // Clients may be unable to connect to a group that runs.
 	Foresight         // It concerns only a later failure, so it comes after the other causes of its severity.
+	Standing          // It follows from how the cluster is set up, so nothing waits for its end.
 )
 
 // Is reports whether the row has any of the traits.

@@ -51,6 +51,21 @@ While a group is stopped, the summary says that the failover waits for the resul
 		Manual: "A failover is blocked until the operator acts.",
 	},
 	{
+		Kind: "no_witness", Severity: Warning, Alert: Silent, Traits: OwnWords | Advisory | Foresight | Shared | Standing, Runbook: "there-is-no-witness",
+		Next:   []Step{{Text: "For an automatic failover, add a third host or a bucket as the witness", Command: "hb witness HOST"}},
+		Manual: `Two nodes have \fBno_quorum freeze\fR, and neither a witness nor fence devices. If the active node fails, the standby waits for the operator.`,
+	},
+	{
+		Kind: "partition_unprotected", Severity: Warning, Alert: Silent, Traits: OwnWords | Advisory | Foresight | Shared | Standing, Runbook: "there-is-no-witness",
+		Next:   []Step{{Text: "To prevent that, run", Command: "hb tune"}},
+		Manual: `Nodes that lose contact could both run a group, and \fBno_quorum ignore\fR does not say that this is wanted.`,
+	},
+	{
+		Kind: "witness_on_node", Severity: Warning, Traits: OwnWords | Advisory | Foresight, Runbook: "there-is-no-witness",
+		Next:   []Step{{Text: "Name a third host", Command: "hb witness HOST"}},
+		Manual: "The witness has a loopback address, the address of a node, or a virtual IP.",
+	},
+	{
 		Kind: "witness_unreachable", Severity: Warning, Alert: Silent, Traits: OwnWords, Runbook: "the-witness-is-down",
 		Next: []Step{{Text: "Check the witness host and the network. If you replace it, run", Command: "hb witness HOST"}},
 		Manual: `The witness does not answer.

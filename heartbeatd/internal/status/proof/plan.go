@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/needs"
 	"example.org/classicha.git/heartbeatd/internal/services"
@@ -18,6 +19,9 @@ type Plan struct {
 	Groups  []Group  // They are in the order of haresources.
 
 	Moving []string // These are the mount points of the devices that follow their groups.
+
+	Gap           config.Gap
+	WitnessOnNode string // It is the result of config.Config.WitnessOnNode.
 }
 
 // Group is what can be probed of one group.
@@ -29,6 +33,7 @@ type Group struct {
 	Services bool // It runs a program.
 	Mirrored bool // It has a mirror, on which its data belongs.
 
+	Unfenced  bool // The cluster arbitrates, but a mirror of the group would write alone without asking it.
 	Databases bool // It runs a database whose versions are compared.
 }
 

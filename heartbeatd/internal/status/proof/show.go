@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
@@ -75,6 +76,8 @@ func (t *Tracker) judge(now time.Time, v *cluster.View, g, proof int) (mark, str
 		return mark{state: Off}, row.without
 	case m.state == Passed && proof == reachable:
 		return m, row.claim + " at " + addresses(owner.ports)
+	case m.state == Passed && proof == failover && t.Gap == config.NoFailover:
+		return m, row.claim + ", but after a crash only on the operator's confirmation"
 	case m.state == Passed:
 		return m, row.claim
 	case m.state == Failed && proof == failover:

@@ -279,6 +279,7 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	if p := t.probe(g, OfData); p != nil {
 		e.data, ready.DataStays = p.data.place, p.shown && p.finding.kind == KindUnmirrored
 	}
+	ready.Unfenced = t.Groups[g].Unfenced
 	ready.PortUnusable = slices.ContainsFunc(t.probes[g], func(p *Probe) bool {
 		return p.shown && (p.finding.kind == KindBlockedOnStandby || p.finding.kind == KindTakenOnStandby)
 	})
@@ -297,6 +298,7 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 
 // Troubles returns what this node's probes have found. A group has at most one problem of each kind.
 func (t *Tracker) Troubles() (list []cluster.Trouble) {
+	list = t.setupTroubles()
 	for g, probes := range t.probes {
 		var kinds []string
 		add := func(p *Probe, f finding) {

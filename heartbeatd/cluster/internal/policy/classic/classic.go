@@ -24,6 +24,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
 	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -63,9 +64,10 @@ type Policy struct {
 	standby  standby
 	takeover *takeover // the latest failover
 
-	before      model.Class // what the peer had reported to hold when it was declared dead
-	beforeKnown bool        // before is valid
-	contested   bool        // both nodes may hold the same class
+	before      model.Class    // what the peer had reported to hold when it was declared dead
+	beforeKnown bool           // before is valid
+	contested   bool           // both nodes may hold the same class
+	sentClients [2]arbiter.Use // what clients returned at the last report
 
 	offers map[int]uint64 // for each group that failed here, the generation of the peer that it was offered to
 }

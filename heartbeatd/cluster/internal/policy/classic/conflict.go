@@ -29,7 +29,7 @@ func (c *Policy) classesLost(both model.Class) (lost model.Class) {
 			Maintenance: p.InMaintenance(), Runs: slices.ContainsFunc(c.groupsOf(cl), func(g int) bool { return c.roster.MayRunOn(p, g) }),
 			Heartbeat: !p.Heartbeatd, Outvotes: vote == arbiter.Outvoted, Failed: c.failedThere(cl), Took: p.Claims.Took.Swap()&cl != 0, Rank: policy.RankIn(cl.Swap()),
 		}
-		if policy.GivesWay(ours, theirs) {
+		if ours.Clients, theirs.Clients = c.storage.Clients(c.groupsOf(cl)...); policy.GivesWay(ours, theirs) {
 			lost |= cl
 		}
 	}
@@ -125,6 +125,22 @@ func (c *Policy) contest(p *roster.Peer, both model.Class) {
 	}
 }
 
+// clients returns policy.Claim.Clients of this node for both classes.
+func (c *Policy) clients() (list [2]arbiter.Use) {
+	for i, cl := range []model.Class{model.HoldLocal, model.HoldForeign} {
+		list[i], _ = c.storage.Clients(c.groupsOf(cl)...)
+	}
+	return list
+}
+
+// Publish repeats the report when clients have arrived during a contest. Otherwise each node could go on taking itself
+// for the winner.
+func (c *Policy) Publish() {
+	if c.contested && c.state == policy.Stable && c.sentClients != c.clients() {
+		c.report("")
+	}
+}
+
 // failedHere reports whether a group of the class has failed to start on this node.
 func (c *Policy) failedHere(cl model.Class) bool {
 	for _, g := range c.groupsOf(cl) {
@@ -147,6 +163,7 @@ func (c *Policy) failedThere(cl model.Class) bool {
 // drop releases classes that the other node keeps.
 func (c *Policy) drop(cl model.Class) {
 	c.becomeFree(cl)
+	c.storage.GiveWay(c.groupsOf(cl)...)
 	c.standby = standby{ours: true, class: cl}
 	c.standby.becomeWorking(standbyDone, c.clock.Now)
 	c.report("standby")

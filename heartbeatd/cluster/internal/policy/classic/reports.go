@@ -21,6 +21,7 @@ func (c *Policy) report(info string) {
 	if c.state == policy.Shutdown {
 		held, info = model.HoldNone, "shutdown"
 	}
+	c.sentClients = c.clients()
 	m := policy.NewReport(held, stable, info)
 	m.Set("hbd_took", c.reportedTook().String())
 	if f := c.failedKeys(); f != "" {

@@ -98,6 +98,9 @@ func (c *Policy) AskResources(p *roster.Peer, m *message.Message) {
 			return // This is a retransmission, and the peer has sent a newer report.
 		}
 		c.handleStandbyRequest(p, own, class, seq)
+		if s.promised() && s.since == seq && m.Get(fieldStale) != "" && c.cfg.AutoFailback == model.FailbackOn {
+			s.returns = class.Swap() & model.HoldForeign
+		}
 	case info == "other" && own:
 	case info == "other" && s.requested() && class == s.class:
 		c.roster.AcceptReport(p, m)
@@ -170,7 +173,7 @@ func (c *Policy) handleStandbyRequest(p *roster.Peer, own bool, class model.Clas
 	if s := &c.standby; !own && s.requested() {
 		s.crossed = true
 	}
-	if class == model.HoldNone || c.refused(p, own) || !own && c.refusesBlindFailback(p, class) {
+	if class == model.HoldNone || c.refused(p, own) || !own && (c.refusesBlindFailback(p, class) || c.refusesStale(p, class)) {
 		return
 	}
 	c.log.Infof("%s wants to go standby [%s]", p.Name, class)

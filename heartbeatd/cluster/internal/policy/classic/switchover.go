@@ -45,6 +45,18 @@ func (c *Policy) refusesBlindFailback(p *roster.Peer, class model.Class) bool {
 	return true
 }
 
+// refusesStale is true for a switchover that would stop a group which this node must not start. class is seen from the peer.
+func (c *Policy) refusesStale(p *roster.Peer, class model.Class) bool {
+	why, resource := c.storage.StaleCopy(c.groupsOf(class.Swap())...)
+	if fact, _ := why.Parts(); why != "" {
+		c.log.Rarely("switchovers refused", "stale copy", model.Warn, "the switchover from %s is refused: %s", p.Name, fact.AboutMirror(p.Name, resource))
+	}
+	return why != ""
+}
+
+// fieldStale is in a standby request that only a stale copy has caused. auto_failback undoes it once the mirror is in sync.
+const fieldStale = "hbd_stale"
+
 // MayGiveUp is false if the peer is barred from a group of the class, unless its copy is the only one that can be forced.
 func (c *Policy) MayGiveUp(g int) bool {
 	return c.movable(c.classOf(g)) && !c.clock.Now.Before(c.groups.Here[g].Evacuation.Retry.At) && !slices.ContainsFunc(c.storage.Tracked(), func(m *copies.Mirror) bool {
@@ -56,7 +68,11 @@ func (c *Policy) GiveUp(g int) {
 	for _, o := range c.Together(g) {
 		c.groups.Here[o].Evacuation.Retry.Failed(c.clock.Now) // A peer that cannot start the class sends it back.
 	}
-	c.SwitchOver(g, c.other)
+	request := message.New("t", "ask_resources", "rsc_hold", c.classOf(g).String(), "info", "me")
+	if why, _ := c.storage.StaleCopy(g); why != "" {
+		request.Set(fieldStale, "1")
+	}
+	c.out.Send(request)
 }
 
 // FailsBack reports whether auto_failback will return group i, which was taken over from its preferred node.

@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -40,6 +41,7 @@ type Policy struct {
 	groups   *groups.Table
 	reports  *reports.Exchange
 	votes    *votes.Tally
+	storage  *storage.State
 	failover *failover.Controller
 	gate     *gate.Gate
 	out      Outlet
@@ -60,6 +62,7 @@ type Deps struct {
 	Groups   *groups.Table
 	Reports  *reports.Exchange
 	Votes    *votes.Tally
+	Storage  *storage.State
 	Failover *failover.Controller
 	Gate     *gate.Gate
 	Out      Outlet
@@ -68,7 +71,7 @@ type Deps struct {
 // New returns the initial state.
 func New(d Deps) *Policy {
 	return &Policy{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, reports: d.Reports,
-		votes: d.Votes, failover: d.Failover, gate: d.Gate, out: d.Out,
+		votes: d.Votes, storage: d.Storage, failover: d.Failover, gate: d.Gate, out: d.Out,
 		other: d.Roster.Other(), asking: map[int]time.Time{}, giving: map[int]bool{}}
 }
 
@@ -187,7 +190,7 @@ func (l *Policy) requested(p *roster.Peer, key string) {
 		l.log.Rarely("asked in maintenance", "asked "+key, model.Warn, "%s requested group %s, which is not released: %s", p.Name, l.cfg.LabelOf(key), l.roster.MaintenanceText(l.roster.Self))
 		return
 	}
-	if l.groups.Here[g].State == model.GroupRunning && l.failover.RefusesTarget(p) {
+	if l.groups.Here[g].State == model.GroupRunning && (l.storage.BarsPeer(g) || l.failover.RefusesTarget(p)) {
 		return // The peer repeats its request.
 	}
 	l.giving[g] = true
@@ -247,6 +250,7 @@ func (l *Policy) PeerReturned(p *roster.Peer) {
 
 func (l *Policy) giveWay(p *roster.Peer, groups []int) {
 	l.log.Critf("both nodes may run the same resources: %s stops those whose preferred node is %s", l.cfg.Node, p.Name)
+	l.storage.GiveWay(groups...)
 	l.groups.Enqueue(model.Release, groups, false, func([]int) {
 		l.out.AnnounceGroups(l.groups.Running())
 	})
@@ -269,6 +273,7 @@ func (l *Policy) Saved() policy.Saved {
 }
 
 func (l *Policy) Timers() {
+	l.settleForks()
 	for g := range l.cfg.Groups { // Map order must not decide anything.
 		at, ok := l.asking[g]
 		if ok && l.clock.Due(at) {

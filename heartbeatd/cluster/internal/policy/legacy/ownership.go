@@ -58,8 +58,21 @@ func (l *Policy) groupsLostTo(p *roster.Peer) []int {
 	return slices.DeleteFunc(append(l.cfg.GroupsNotOf(l.cfg.Node), l.cfg.GroupsOf(l.cfg.Node)...), func(g int) bool {
 		cl := l.roster.ClassAt(l.roster.Self, g)
 		theirs := policy.Claim{Maintenance: p.InMaintenance(), Runs: cl == model.HoldForeign || l.roster.MayRunOn(p, g), Rank: policy.RankIn(cl.Swap())}
-		return !policy.GivesWay(policy.Claim{Outvotes: l.votes.Outvotes(p), Rank: policy.RankIn(cl)}, theirs)
+		ours := policy.Claim{Outvotes: l.votes.Outvotes(p), Rank: policy.RankIn(cl)}
+		ours.Clients, theirs.Clients = l.storage.Clients(g)
+		return !policy.GivesWay(ours, theirs)
 	})
+}
+
+// settleForks gives up the groups for which the peer has reported a better claim since it has returned.
+func (l *Policy) settleForks() {
+	running := slices.DeleteFunc(l.groups.Running(), func(g int) bool { return !l.storage.PeerUsesAlone(g) || l.groups.Jobs.Pending(g) })
+	if len(running) == 0 || !l.operating() || !l.other.Stays() || l.life.InMaintenance() {
+		return
+	}
+	if lost := slices.DeleteFunc(l.groupsLostTo(l.other), func(g int) bool { return !slices.Contains(running, g) }); len(lost) > 0 {
+		l.giveWay(l.other, lost)
+	}
 }
 
 func (l *Policy) FenceRank(p *roster.Peer) arbiter.Rank { return l.failover.RankOfSides(p) }

@@ -227,11 +227,13 @@ func (k *Policy) settle(p *roster.Peer, tell bool) {
 			g.held, g.took = false, false
 		case lose && p.InMaintenance():
 			k.log.Critf("both %s and %s run group %s: %s stops it, because %s is in maintenance mode", k.cfg.Node, p.Name, k.cfg.Groups[i].Label(), k.cfg.Node, p.Name)
+			k.storage.GiveWay(i)
 			k.release([]int{i}, nil)
 		case k.life.InMaintenance(), p.InMaintenance():
 		case lose && k.groups.Here[i].State == model.GroupStuck: // The stop has already failed.
 		case lose:
 			k.log.Critf("both %s and %s run group %s: %s stops it", k.cfg.Node, p.Name, k.cfg.Groups[i].Label(), k.cfg.Node)
+			k.storage.GiveWay(i)
 			k.release([]int{i}, nil)
 		case tell:
 			k.log.Rarely("both own a group", "both "+k.names[i], model.Crit, "both %s and %s run group %s: %s keeps it", k.cfg.Node, p.Name, k.cfg.Groups[i].Label(), k.cfg.Node)
@@ -317,9 +319,10 @@ func (k *Policy) PeerLeft(p *roster.Peer) {
 
 // losesTo reports whether this node must give up group i, which p holds too.
 func (k *Policy) losesTo(p *roster.Peer, i int) bool {
+	own, peers := k.storage.Clients(i)
 	return policy.GivesWay(
-		policy.Claim{Maintenance: k.life.InMaintenance(), Runs: k.groups.Here[i].State != model.GroupStopped, Outvotes: k.votes.Outvotes(p), Took: k.placed[i].took, Rank: k.rank(k.roster.Self, i)},
-		policy.Claim{Maintenance: p.InMaintenance(), Runs: k.roster.MayRunOn(p, i), Took: p.Claims.Groups.Took[i], Rank: k.rank(p, i)})
+		policy.Claim{Clients: own, Maintenance: k.life.InMaintenance(), Runs: k.groups.Here[i].State != model.GroupStopped, Outvotes: k.votes.Outvotes(p), Took: k.placed[i].took, Rank: k.rank(k.roster.Self, i)},
+		policy.Claim{Clients: peers, Maintenance: p.InMaintenance(), Runs: k.roster.MayRunOn(p, i), Took: p.Claims.Groups.Took[i], Rank: k.rank(p, i)})
 }
 
 // groupReport is all that a report contains about one group.

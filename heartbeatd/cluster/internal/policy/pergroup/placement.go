@@ -38,7 +38,7 @@ func (k *Policy) canRun(p *roster.Peer, i int) bool {
 
 // cannotStart reports whether this node is no candidate for group i, because its start has failed or would fail.
 func (k *Policy) cannotStart(i int) bool {
-	return k.groups.Here[i].State == model.GroupFailed || k.storage.LeftToPeer(i) != nil
+	return k.groups.Here[i].State == model.GroupFailed || k.storage.LeftToPeer(i) != ""
 }
 
 // gaveUp reports whether p, which may be this node, has released group i on purpose.

@@ -16,11 +16,28 @@ import (
 // ReleaseStale releases a group that this node has got before it knew of its stale copy, or while the peer was down.
 func (rr *Rules) ReleaseStale() {
 	for _, g := range rr.groups.Deferred() {
-		if m := rr.storage.LeftToPeer(g); m != nil && rr.roster.Other().Available() && rr.policy.MayGiveUp(g) {
-			rr.log.Infof("group %s is left to %s, because this node cannot promote its copy of %s", rr.cfg.Groups[g].Label(), rr.roster.Other().Name, m.Name)
+		if resource := rr.storage.LeftToPeer(g); resource != "" && rr.roster.Other().Available() && rr.policy.MayGiveUp(g) {
+			rr.log.Infof("group %s is left to %s, because this node cannot promote its copy of %s", rr.cfg.Groups[g].Label(), rr.roster.Other().Name, resource)
 			rr.policy.GiveUp(g)
 			return // The policy has to see its own request first.
 		}
+	}
+}
+
+// StopSuperseded stops a group whose clients were at the peer during a partition, if the peer no longer runs it. The start
+// that follows is deferred, so the group waits for that peer, for DRBD or for the operator.
+func (rr *Rules) StopSuperseded() {
+	for _, g := range rr.groups.Running() {
+		together := rr.policy.Together(g)
+		if own, peers := rr.storage.Clients(together...); own >= peers || !rr.Watched(g) || slices.ContainsFunc(together, rr.storage.PeerUsesAlone) {
+			continue
+		}
+		rr.log.Critf("group %s is stopped, because only the copy of %s has what its clients have written", rr.cfg.Groups[g].Label(), rr.roster.Other().Name)
+		rr.storage.GiveWay(together...)
+		rr.groups.Enqueue(model.Release, together, false, func([]int) {
+			rr.policy.StopEnded()
+			rr.gate.Start(together, false, rr.policy.StartEnded)
+		})
 	}
 }
 

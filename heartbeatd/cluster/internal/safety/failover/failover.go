@@ -2,7 +2,7 @@
 //
 // A silent peer may still run its groups behind a broken link, so a takeover needs a reason to believe that it does not: it
 // has shut down, it has been fenced, its stop time is over (no_quorum), or the operator has confirmed that it is off.
-// Otherwise the service would have two owners. Only a cluster with neither fencing nor quorum takes over on silence alone,
+// Otherwise the service would have two owners. Only a cluster with neither fencing nor no_quorum takes over on silence alone,
 // as Heartbeat does. Controller.Apply carries out the verdict of arbiter.Failover; the policy then chooses what to start.
 //
 // With a fence device, this node fences a peer in four cases:
@@ -123,7 +123,7 @@ func (f *Controller) Evidence(p *roster.Peer) arbiter.Failover {
 	e := arbiter.Failover{
 		Loss: f.votes.Loss(p), Mode: f.life.Mode(), Off: f.votes.Of(p).Off, Awaited: f.Awaits(p), Unmanaged: p.Unmanaged(),
 		MayHold:   !p.UnheardSinceReload(member.Down) && (!p.Proved() || p.Report.OpenEdit && !p.ShutDown() || f.policy.MayHold(p)),
-		Returning: f.sparesReturning(p), Delegated: !f.policy.IsFencer(p), Grants: len(f.roster.Nodes) > 2,
+		Returning: f.sparesReturning(p), Delegated: !f.policy.IsFencer(p), Grants: len(f.roster.Nodes) > 2, Unproven: f.votes.Unproven(p),
 	}
 	if p.FencePending() {
 		e.Fence = arbiter.Fencing
@@ -192,6 +192,8 @@ func (f *Controller) Apply(p *roster.Peer, d arbiter.Decision[arbiter.FailoverVe
 			f.log.Warnf("%s may have taken over more groups while heartbeat was down here: no groups are started until that node sends a heartbeat or \"hb takeover\" has fenced it", p.Name)
 		}
 		f.policy.LeaveAlone(p)
+	case arbiter.AwaitOperator:
+		f.log.Warnf("nothing is taken over: %s", why)
 	case arbiter.AwaitPeer:
 		f.beginWait(p)
 	case arbiter.AwaitQuorum, arbiter.AwaitOwnFence: // Reconsider decides again.

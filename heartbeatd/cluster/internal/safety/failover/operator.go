@@ -30,7 +30,14 @@ func (f *Controller) CheckOff(node string) error {
 
 // ConfirmOff applies the confirmation of the operator that p is powered off.
 func (f *Controller) ConfirmOff(p *roster.Peer) {
-	p.DeclareOff()
+	awaited := f.votes.Unproven(p)
+	if p.DeclareOff(); awaited {
+		f.log.Warnf("the operator has declared that %s is powered off", p.Name)
+		if p.State().Unfenced() {
+			f.PeerDied(p)
+		}
+		return
+	}
 	if f.storage.Lease() > 0 {
 		f.log.Warnf("failover_lease is overridden for %s", p.Name)
 	} else if !f.votes.Enforced() && !p.FencePending() {
@@ -61,7 +68,7 @@ func (f *Controller) OverrideCommands(p *roster.Peer, risk arbiter.Risk) (comman
 		return nil // Only p has the data.
 	}
 	force := ""
-	if risk == arbiter.CertainLoss {
+	if risk.Exceeds(arbiter.NoLoss) {
 		force = " --force"
 	}
 	switch {
@@ -76,7 +83,7 @@ func (f *Controller) OverrideCommands(p *roster.Peer, risk arbiter.Risk) (comman
 		command := ""
 		switch t := f.storage.Evidence(m.Resource()).Tracking; {
 		case f.groups.MirrorIsIdle(m):
-		case t != nil && (t.NeedsForce() || confirms && t.Disk == arbiter.NeverMet && !f.witness.Elected()):
+		case f.storage.IsStale(m.Resource()), t != nil && (t.NeedsForce() || confirms && t.Disk == arbiter.NeverMet && !f.witness.Elected()):
 			command = "drbdadm primary --force " + m.Resource()
 		case !confirms && !undecided && m.AwaitsFencing():
 			command = "drbdadm resume-io " + m.Resource()
@@ -88,8 +95,21 @@ func (f *Controller) OverrideCommands(p *roster.Peer, risk arbiter.Risk) (comman
 	return commands
 }
 
+// AwaitsOperator reports whether a group runs nowhere because nothing proves that p has stopped.
+func (f *Controller) AwaitsOperator(p *roster.Peer) bool {
+	for g := range f.groups.Here {
+		if !f.groups.Here[g].State.Runs() && !f.groups.Disabled(g) && f.roster.Allowed(f.roster.Self, g) {
+			return p.Unfenced() && f.votes.Unproven(p)
+		}
+	}
+	return false
+}
+
 // needsConfirmation reports whether something waits until the operator confirms that p is off.
 func (f *Controller) needsConfirmation(p *roster.Peer) bool {
+	if f.AwaitsOperator(p) {
+		return true
+	}
 	stopsItself := f.votes.Enforced() && f.votes.Evidence().MayTakeOver() && !f.votes.StoppedBy(p).IsZero()
 	if s := p.Fence(); f.votes.AwaitsOperator(p) || s != nil && s.Failed && s.TriesLeft == 0 && p.DeclaredDead() && !stopsItself {
 		return true

@@ -161,7 +161,7 @@ func (t *Gate) LineBlocker(g int) Blocker {
 		return Blocker{Reason: notstarted.Joining}
 	case !t.policy.Permits(g):
 		return Blocker{Reason: notstarted.Placement}
-	case t.storage.CopyObstacle(g) != "", t.storage.LeftToPeer(g) != nil:
+	case t.storage.CopyObstacle(g) != "", t.storage.LeftToPeer(g) != "":
 		return Blocker{Reason: notstarted.Copy, Peer: t.roster.Other()}
 	case t.storage.AwaitsCopyReport(g):
 		return Blocker{Reason: notstarted.MissingReport, Peer: t.roster.Other()}

@@ -62,8 +62,8 @@ var remedies = map[Reason]string{
 // ExplainAs is like Explain, but refers to this node by the name self.
 func (t *Gate) ExplainAs(self string, g int, b Blocker) model.Trouble {
 	if b.Reason == notstarted.Copy {
-		if m := t.storage.LeftToPeer(g); m != nil && t.storage.CopyObstacle(g) == "" {
-			return model.Trouble{Text: arbiter.Ceded.On(self).AboutMirror(b.Peer.Name, m.Name)}
+		if resource := t.storage.LeftToPeer(g); resource != "" && t.storage.CopyObstacle(g) == "" {
+			return model.Trouble{Text: arbiter.Ceded.On(self).AboutMirror(b.Peer.Name, resource)}
 		}
 		return t.storage.ExplainCopy(self, g)
 	}

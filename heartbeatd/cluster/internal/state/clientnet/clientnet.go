@@ -20,6 +20,7 @@ type Network struct {
 	roster   *roster.Roster
 	groups   *groups.Table
 	carriers *carrier.Tracker
+	links    []string
 }
 
 // New returns the initial state.
@@ -71,3 +72,21 @@ func (cn *Network) ReachesAll() bool {
 	}
 	return len(cn.roster.Pings) == 0 || slices.ContainsFunc(cn.roster.Pings, func(p *roster.Peer) bool { return p.LastStatus.After(cn.RecentPing()) })
 }
+
+// LostFor reports whether group g lacks carrier here, or the ping nodes have not answered since the given time.
+func (cn *Network) LostFor(g int, since time.Time) bool {
+	unanswered := !slices.ContainsFunc(cn.roster.Pings, func(p *roster.Peer) bool { return !p.LastStatus.Before(since) })
+	answeredOnce := slices.ContainsFunc(cn.roster.Pings, func(p *roster.Peer) bool { return !p.LastStatus.IsZero() })
+	return cn.carriers.Lacks(cn.roster.Self.Index, g) || unanswered && answeredOnce
+}
+
+// MayHaveLost reports whether a peer that says nothing about its clients may have lost them: its heartbeats have stopped
+// on their network, to which this node is still connected.
+func (cn *Network) MayHaveLost(p *roster.Peer, g int) bool {
+	return !cn.carriers.Lacks(cn.roster.Self.Index, g) && slices.ContainsFunc(p.Links, func(l roster.Link) bool {
+		return slices.Contains(cn.links, l.Name) && (!l.Up || l.Last.Before(p.LastStatus.Add(-2*cn.cfg.Keepalive)))
+	})
+}
+
+// SetLinks takes the heartbeat links that are on the network of the clients.
+func (cn *Network) SetLinks(links []string) { cn.links = links }

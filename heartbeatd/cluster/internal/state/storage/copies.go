@@ -18,8 +18,15 @@ import (
 const claimTimeout = 2 * time.Second
 
 func (st *State) BeginTracking() {
-	if st.cfg.TrackCopies && len(st.roster.Nodes) == 2 && !st.cfg.NoResources {
-		st.Copies = copies.New(st.clock.Now, st.cfg.Generation, st.cfg.FailoverLease, st.cfg.Copies)
+	if len(st.roster.Nodes) != 2 || st.cfg.NoResources {
+		return
+	}
+	records := st.cfg.Copies
+	if st.cfg.TrackCopies {
+		st.Copies, records = copies.New(st.clock.Now, st.cfg.Generation, st.cfg.FailoverLease, records), nil
+	}
+	if st.cfg.FollowUses {
+		st.Uses = copies.NewUses(records)
 	}
 }
 
@@ -42,7 +49,7 @@ func (st *State) Lease() time.Duration {
 func (st *State) observeCopies() {
 	hadVote := st.roster.Partner() != nil && st.cfg.Quorum.Mind.Takes()
 	for _, v := range st.Mirrors {
-		continuedAlone := hadVote || !v.Connected() && v.PeerDisk == "Outdated" // This is about the last incarnation.
+		continuedAlone := hadVote || st.cfg.Copies[v.Resource()].Use() > arbiter.Unused || !v.Connected() && v.PeerDisk == "Outdated" // This is about the last incarnation.
 		if name := v.Resource(); continuedAlone && !v.Primary && st.Mirrors.OfResource(name).Diskless() {
 			st.Copies.Mirror(name).ResumeClaim(st.clock.Now, st.cfg.Copies[name])
 		}
@@ -102,9 +109,13 @@ func (st *State) Tracking(m *copies.Mirror) *arbiter.Tracking {
 func (st *State) Evidence(resource string) arbiter.Local {
 	q := st.votes.Evidence()
 	e := arbiter.Local{Outvoted: q.Enforced && q.MayTakeOver() && st.Mirrors.OfResource(resource).Primary()}
+	if p := st.roster.Other(); p != nil {
+		e.Unproven = st.votes.Unproven(p)
+	}
 	for _, m := range st.Tracked() {
 		if m.Name == resource {
 			e.Tracking = st.Tracking(m)
+			e.PeerWaits = e.Unproven && st.votes.Of(st.roster.Other()).Waits && m.Primary && m.Lead == arbiter.Ahead && st.clock.Now.Sub(m.AheadAt) >= claimTimeout
 			// While the nodes do without the witness, only a fence device could give the peer the right to take over. A lease
 			// rules that out too: the peer has received the claim, and its next incarnation starts without a lease.
 			e.Outvoted = e.Outvoted || q.Enforced && q.MayContinue() && (!st.cfg.Fencing || e.Tracking.PeerLease > 0) && m.Primary && claimOverdue(m)

@@ -32,7 +32,7 @@ func (st *State) noteReplication() {
 // DataLoss returns the answer for one DRBD resource of group g.
 func (st *State) DataLoss(g int, resource string) DataLoss {
 	volumes, q := st.Mirrors.OfResource(resource), st.votes.Evidence()
-	s := arbiter.Survivor{Disk: copies.DiskOf(volumes), Primary: volumes.Primary(), Guarded: st.cfg.Fencing}
+	s := arbiter.Survivor{Disk: copies.DiskOf(volumes), Primary: volumes.Primary(), Guarded: st.cfg.Fencing || st.cfg.ManualFailover}
 	s.Connected = !slices.ContainsFunc(volumes, func(m mirror.MirrorView) bool { return !m.Connected() })
 	if q.Enforced {
 		s.Guarded = q.MayContinue()
@@ -58,6 +58,9 @@ func (st *State) DataLoss(g int, resource string) DataLoss {
 		if !t.LeasedAt.IsZero() {
 			since = t.LeasedAt
 		}
+	}
+	if st.IsStale(resource) {
+		s.Record = arbiter.Stale
 	}
 	d := s.Decide()
 	if d.Verdict == arbiter.NoLoss {

@@ -52,7 +52,10 @@ func (st *State) copyReason(g int) (why arbiter.Reason, resource string) {
 			}
 		}
 	}
-	return "", ""
+	if why, resource = st.StaleCopy(g); why == arbiter.Superseded && st.roster.Other().Stays() {
+		return "", "" // LeftToPeer applies.
+	}
+	return why, resource
 }
 
 // CannotServe returns why this node could serve no group if it won against its peer, or "" if it could.
@@ -88,17 +91,20 @@ func (st *State) CannotServe() (why string) {
 	return why
 }
 
-// LeftToPeer returns a mirror because of which this node leaves group g to its live peer (arbiter.Copy.Cedes), or nil. Otherwise
+// LeftToPeer returns a mirror because of which this node leaves group g to its live peer (arbiter.Copy.Cedes), or "". Otherwise
 // a preferred node with a stale copy would hold a group that only its peer can start. A contested group is only left where it
 // already runs, because a barred peer before 0.4.0 would start it.
-func (st *State) LeftToPeer(g int) *copies.Mirror {
+func (st *State) LeftToPeer(g int) (resource string) {
 	for _, m := range st.Tracked() {
 		p := st.roster.Other()
 		if m.Cedes() && m.Group == st.cfg.Groups[g].Key && p.Stays() && !st.groups.Here[g].State.Runs() && (!m.IsContested() || st.roster.ReportedState(p, g).Runs()) {
-			return m
+			return m.Name
 		}
 	}
-	return nil
+	if why, name := st.StaleCopy(g); why == arbiter.Superseded && st.roster.Other().Stays() && !st.groups.Here[g].State.Runs() {
+		return name
+	}
+	return ""
 }
 
 // AwaitsCopyReport reports whether the next status of the peer or the first one of DRBD may show that a copy of group g is stale.

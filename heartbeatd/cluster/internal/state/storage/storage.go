@@ -26,13 +26,16 @@ import (
 // Policy is what this package needs of policy.Policy, which documents the methods.
 type Policy interface {
 	Together(g int) []int
+	ReportsRunning(p *roster.Peer, g int) bool
 }
 
 // Outlet is what this package can request of the node.
 type Outlet interface {
 	Emergency(reason string)
 	MayContinue(node int)
+	Outdate(resource string)
 	StoreCounter(value uint64)
+	WatchClients(groups []int)
 }
 
 // State is what this node knows about the mirrors.
@@ -40,6 +43,9 @@ type State struct {
 	Mirrors      mirror.List
 	Unassigned   mirror.List
 	Copies       *copies.Tracker      // nil without track_copies
+	Uses         *copies.Uses         // nil without a mirror, with "track_copies no", and where track_copies has a witness or a fence device
+	usesAt       [2]uint64            // The last copies.UseField had this generation and sequence number.
+	watched      []int                // The daemon looks for clients of these groups.
 	Reverted     bool                 // This incarnation has found that its state directory went back in time.
 	flaggedAt    time.Time            // Its last status with fieldGivesWay was sent at this time.
 	replicatedAt map[string]time.Time // Each DRBD resource was last known to be in sync at this time.
@@ -200,6 +206,9 @@ func (st *State) SetMirrors(list, unassigned mirror.List) {
 	st.Mirrors, st.Unassigned = list, unassigned
 	if st.Copies != nil {
 		st.observeCopies()
+	}
+	if st.Uses != nil {
+		st.Uses.Observe(st.clock.Now, slices.Concat(list, unassigned))
 	}
 }
 

@@ -107,6 +107,7 @@ type Peer struct {
 	State          quorum.Mind
 	ReachesWitness bool
 	Witness        string // the witness that it uses
+	Waits          bool   // It takes nothing over on silence (manual.go).
 	keepsGroups    bool   // it stops nothing: no_quorum freeze, or maintenance
 	Joined         bool   // This incarnation has been in quorum.Both together with the peer.
 
