@@ -108,6 +108,14 @@ func (h *heart) arbitrationAction(a cluster.Action) {
 				h.soon(func() { p.RecallStandby(h.m.i) })
 			}
 		}
+	case cluster.WatchClients:
+		h.clients = a.Groups
+	case cluster.OutdateCopy:
+		for g, p := range h.m.w.pairs {
+			if name(g) == a.Resource {
+				h.soon(func() { p.Outdate(h.m.i, func(int) {}) })
+			}
+		}
 	case cluster.ProbeFence:
 		h.askPower(a)
 	case cluster.PowerOn:

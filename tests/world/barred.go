@@ -29,6 +29,9 @@ func (h *heart) barred(g int) bool {
 	if record := h.copies[name(g)]; record != "" && record != "current" {
 		return true
 	}
+	if w.c.Setup == Plain { // It needs a message of its peer, and X1 checks what that causes.
+		return true
+	}
 	if w.c.Witness {
 		return w.vote.Holder == peer.name || !h.mind.MayAsk() && !h.mind.Takes()
 	}

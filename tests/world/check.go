@@ -18,10 +18,11 @@ func (w *World) activate(s *service) {
 	if s.active {
 		return
 	}
-	s.active = true
+	s.active, s.activeAt = true, w.Now()
 	o := s.m.peer().services[s.g]
 	if o.active {
 		w.note("group %d is active on %s and %s", s.g, s.m, o.m)
+		w.watchOverlap(s.g)
 		if !w.except("splitBrainWithoutFencing", w.excused()) && !w.excusedByPause(s, o) {
 			w.fail("H1", "group %d is started on %s while it is active on %s", s.g, s.m, o.m)
 		}
@@ -33,7 +34,7 @@ func (w *World) activate(s *service) {
 
 // excused: without STONITH two machines that lost each other run the same group; then the log
 // of one says that the other is dead, although it is not.
-func (w *World) excused() bool { return !w.c.Stonith && !w.c.Witness && len(w.wrong) > 0 }
+func (w *World) excused() bool { return !w.c.Stonith && w.init == nil && len(w.wrong) > 0 }
 
 // heardLog notes which death was declared wrongly, and when such an error ended.
 func (w *World) heardLog(m *machine, text string) {
@@ -135,7 +136,7 @@ func (w *World) forked(g int, f fork) {
 // fenced is called with what a fence-peer handler says. A living peer may be called dead
 // only where nothing else was promised.
 func (w *World) fenced(m *machine, g, value int) {
-	if value != outdate.Unreachable || !m.peer().power {
+	if value != outdate.Unreachable || !m.peer().power || w.c.Setup == Plain {
 		return
 	}
 	// dopd(8): a peer whose heartbeat was stopped counts as unreachable, though its drbdd may live.

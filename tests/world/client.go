@@ -68,6 +68,8 @@ func (c *client) ask() {
 				}
 				if w.reachable(s.m) {
 					w.stats.Acked++
+					s.m.heart.clientServed(c.g)
+					w.acknowledged(s, sync)
 					if sync {
 						c.checkProgress()
 					}

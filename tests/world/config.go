@@ -26,7 +26,8 @@ type Config struct {
 	StonithFail float64 // how often the device fails
 	StonithLate float64 // how often it answers late
 
-	Setup    string        // One of Setups gives the cluster the settings of hb init.
+	Classic  bool          // The settings are those of the classic files, and the rules of classic.go apply.
+	Setup    string        // One of Setups, or Plain, gives the cluster the settings of hb init.
 	BMCTime  time.Duration // A BMC answers within this time.
 	Witness  bool
 	StopTime [2]time.Duration // If it is not 0, it replaces a node's stop time of no_quorum.
@@ -54,7 +55,7 @@ type Config struct {
 // strict: nothing can make two histories of the data. Both sides have to be fenced before
 // anybody goes on alone.
 func (c *Config) strict() bool {
-	return (c.Stonith || c.Witness) && c.Fencing == replica.ResourceAndStonith
+	return (c.Stonith || c.Witness || c.Setup == Plain) && c.Fencing == replica.ResourceAndStonith
 }
 
 // defaults are what a file in testdata need not say.

@@ -154,7 +154,7 @@ const (
 func (m *machine) fencePeer(g int, done func(code int)) {
 	w := m.w
 	w.stats.Handlers++
-	o := &outdater{m: m, g: g, deadline: w.Now() + w.c.HandlerTime, giveUp: w.Now() + dopdPatience, last: outdate.Ignorance(w.c.Stonith || w.c.Witness)}
+	o := &outdater{m: m, g: g, deadline: w.Now() + w.c.HandlerTime, giveUp: w.Now() + dopdPatience, last: outdate.Ignorance(w.c.Stonith || w.init != nil)}
 	o.done = func(value int) {
 		if o.over {
 			return

@@ -33,6 +33,8 @@ type heart struct {
 	agents
 	watches
 
+	lastFrame time.Duration // In a classic cluster, the last frame of the peer arrived at this time.
+
 	spinAt time.Duration
 	spins  int
 	second time.Duration // in which messages were counted
@@ -59,7 +61,7 @@ func (w *World) cluster() {
 		Nodes: []string{"serv-a", "serv-b"}, Links: w.media,
 		Keepalive: w.c.Keepalive, Deadtime: w.c.Deadtime, Warntime: w.c.Deadtime / 2, Initdead: w.c.Initdead,
 		Deadping: w.c.Deadtime, MaxRexmitDelay: 250 * time.Millisecond, HopFudge: 1,
-		Keys: w.keys, LogBadPack: true, AutoFailback: w.c.Failback, Fencing: w.c.Stonith, PerGroup: w.c.PerGroup,
+		Keys: w.keys, LogBadPack: true, AutoFailback: w.c.Failback, Fencing: w.c.Stonith, PerGroup: w.c.PerGroup, FollowUses: true,
 	}
 	for g := range w.c.Groups {
 		words := []string{fmt.Sprintf("drbddisk::r%d", g), fmt.Sprintf("Filesystem::/dev/drbd%d::/data%d::ext4", g, g), fmt.Sprintf("10.0.0.%d", 10+g), fmt.Sprintf("app%d", g)}
@@ -73,6 +75,7 @@ func (w *World) cluster() {
 			return
 		}
 		w.machines[to].heart.delivered(frame)
+		w.hears(w.machines[to], frame)
 		w.machines[to].heart.event(cluster.Packet{Link: medium, Frame: frame})
 	})
 	for _, m := range w.media {

@@ -55,23 +55,31 @@ func (w *World) checkReset(m *machine, reason string) {
 // DrawArbitrated returns a cluster of hb_init with several overlapping faults, which are long enough for leases and stop
 // times to expire.
 func DrawArbitrated(seed uint64) Config {
+	return DrawSetup(Setups[seed%uint64(len(Setups))], seed)
+}
+
+// DrawSetup is DrawArbitrated for one setup.
+func DrawSetup(setup string, seed uint64) Config {
 	r := sim.NewWorld(seed)
-	c := Arbitrated(Setups[seed%uint64(len(Setups))], seed)
+	c := Arbitrated(setup, seed)
 	c.Serial, c.PerGroup, c.Groups = r.Chance(0.5), r.Chance(0.7), 1+r.Intn(4)/3
 	c.StonithFail, c.StonithLate, c.Loss = 0.3*float64(r.Intn(3)/2), 0.3*float64(r.Intn(3)/2), 0.05*float64(r.Intn(4)/3)
 	c.Think, c.BMCTime, c.Direct = second/2, 3*second/2, r.Chance(0.3)
-	kinds := []string{
+	c.drawLongFaults(r, []string{
 		"break", "unplug", "unplug", "power off", "pause", "hang drbdd", "kill drbdd", "kill heartbeatd", "stop heartbeatd", "standby", "fail state disk",
 		"cut replication", "cut replication", "cut data", "cut everything", "cut everything", "cut heartbeat", "cut management", "cut bmc", "cut witness", "isolate", "cut switch",
 		"fail disk", "hang disk", "fail controller", "hang controller", "hang state disk", "rack", "reboot witness", "slow bmcs",
 		"oom", "crash daemons", "fail service", "hang service", "cut eth", "partition", "maintenance", "maintenance",
 		"pause vm", "pause vm", "suspend vm", "suspend vm", "pause witness",
-	}
+	})
+	return c
+}
+
+func (c *Config) drawLongFaults(r *sim.World, kinds []string) {
 	at := settleTime
 	for range 2 + r.Intn(4) {
 		c.add(r, Fault{At: at, Do: kinds[r.Intn(len(kinds))], For: r.Between(second, 70*second)}, r.Intn(2))
 		at += r.Between(0, 35*second) * time.Duration(min(r.Intn(4), 1))
 	}
 	c.Chaos += 50 * second
-	return c
 }

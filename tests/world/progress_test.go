@@ -78,7 +78,16 @@ func TestStaleCopyIsNotPromoted(t *testing.T) {
 }
 
 // TestArbitratedWorld checks safety under several faults at once. Its runs are long, so it has a third of the seeds.
-func TestArbitratedWorld(t *testing.T) {
+func TestArbitratedWorld(t *testing.T) { runLong(t, world.DrawArbitrated) }
+
+func TestPlainWorld(t *testing.T) {
+	runLong(t, func(seed uint64) world.Config { return world.DrawSetup(world.Plain, seed) })
+}
+
+func TestClassicWorld(t *testing.T) { runLong(t, world.DrawClassic) }
+
+func runLong(t *testing.T, draw func(seed uint64) world.Config) {
+	t.Helper()
 	first, count, show := seeds.Chosen("WORLD", seeds.Quick)
 	var out io.Writer
 	if show {
@@ -86,10 +95,10 @@ func TestArbitratedWorld(t *testing.T) {
 	}
 	results := make([]world.Stats, max(count/3, 1))
 	for _, f := range seeds.Run(first, uint64(len(results)), 25, func(seed uint64) (err error) {
-		results[seed-first], err = world.Run(world.DrawArbitrated(seed), out)
+		results[seed-first], err = world.Run(draw(seed), out)
 		return err
 	}) {
-		t.Errorf("seed %d: %v\nrepeat: WORLD_SEED=%d go test -v -run TestArbitratedWorld ./tests/world", f.Seed, f.Err, f.Seed)
+		t.Errorf("seed %d: %v\nrepeat: WORLD_SEED=%d go test -v -run %s ./tests/world", f.Seed, f.Err, f.Seed, t.Name())
 	}
 	var total world.Stats
 	for _, stats := range results {

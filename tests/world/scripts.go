@@ -97,6 +97,9 @@ func (h *heart) jobEnds(a cluster.Run, done cluster.JobDone) {
 			h.mayRun = slices.DeleteFunc(h.mayRun, func(k string) bool { return k == h.m.w.base.Groups[g].Key })
 		}
 	}
+	if a.Kind == cluster.Release && !h.m.w.pairs[0].State(h.m.i).Asleep {
+		h.readMirrors()
+	}
 	h.event(done)
 	if a.Kind == cluster.Acquire {
 		h.lookClosely()

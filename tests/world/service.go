@@ -2,6 +2,7 @@ package world
 
 import (
 	"fmt"
+	"time"
 
 	"example.org/classicha.git/drbdd/replica/simworld"
 )
@@ -15,6 +16,9 @@ type service struct {
 	busy    int  // scripts that run
 	active  bool // some of it is or may be running here
 	crashed bool // it was active when the power went, nobody made sure that it is gone
+
+	activeAt time.Duration
+	alone    loneWrites
 
 	unfinished bool // The ledger in /run says that a job is starting or stopping the group.
 

@@ -22,6 +22,9 @@ import (
 // --timings=fast, or for the slowest store that the nodes accept.
 var Setups = []string{"F", "W", "FW", "B", "F-fast", "W-fast", "FW-fast", "B-slow"}
 
+// Plain is the cluster of hb init without fence devices and a witness. Its failover needs the operator, so X2 does not apply.
+const Plain = "P"
+
 // settings is what hb init writes for PostgreSQL on two nodes, as the daemons read it.
 type settings struct {
 	core cluster.Config
@@ -35,7 +38,7 @@ type settings struct {
 
 var settingsOfInit = sync.OnceValue(func() map[string]*settings {
 	all := map[string]*settings{}
-	for _, name := range Setups {
+	for _, name := range append(Setups, Plain) {
 		all[name] = readSettings(filesOfInit(name))
 	}
 	return all

@@ -2,6 +2,7 @@ package world
 
 import (
 	"reflect"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
@@ -14,7 +15,8 @@ type watches struct {
 	reader   daemontest.MirrorReader
 	mirrors  cluster.Mirrors
 	carriers *cluster.Carriers
-	readings int // Each reading cancels the one that was scheduled.
+	clients  []int // The daemon looks for clients of these groups.
+	readings int   // Each reading cancels the one that was scheduled.
 }
 
 func (h *heart) readCarriers() {
@@ -29,17 +31,15 @@ func (h *heart) readCarriers() {
 			}
 		}
 	}
-	if w.init != nil && !reflect.DeepEqual(&now, h.carriers) {
+	if !reflect.DeepEqual(&now, h.carriers) {
 		h.carriers = &now
 		h.event(now)
 	}
 }
 
 func (h *heart) lookClosely() {
-	if h.m.w.init != nil {
-		h.reader.LookClosely()
-		h.soon(h.pollMirrors)
-	}
+	h.reader.LookClosely()
+	h.soon(h.pollMirrors)
 }
 
 func (h *heart) pollMirrors() {
@@ -52,10 +52,6 @@ func (h *heart) pollMirrors() {
 
 // readMirrors reports any change, and schedules the next reading.
 func (h *heart) readMirrors() {
-	w := h.m.w
-	if w.init == nil {
-		return
-	}
 	report, wait := h.askDrbdd()
 	h.readings++
 	reading := h.readings
@@ -82,4 +78,11 @@ func (h *heart) askDrbdd() (report cluster.Mirrors, wait time.Duration) {
 		answer.Resources = append(answer.Resources, control.Resource{View: view})
 	}
 	return h.reader.Answered(now, answer)
+}
+
+// clientServed is called when a client of group g has got an answer from this machine.
+func (h *heart) clientServed(g int) {
+	if slices.Contains(h.clients, g) {
+		h.event(cluster.ClientArrived{Group: g})
+	}
 }

@@ -124,7 +124,7 @@ func newWorld(c Config, out io.Writer) *World {
 			Emergency:      func(i int, reason string) { w.machines[i].reboot(reason) },
 			Forked:         func(f simworld.Fork) { w.forked(g, f) },
 			Lost:           func(i, record int) { w.clients[g].ledger.lost(i, record, w.Now()) },
-			Paired:         func() { w.clients[g].ledger.paired() },
+			Paired:         func() { w.clients[g].ledger.paired(); w.forgetLoneWrites(g) },
 		}))
 	}
 	for i := range w.machines {

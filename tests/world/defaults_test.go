@@ -1,0 +1,162 @@
+package world
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+)
+
+// story runs steps on a healthy cluster whose group is on a.
+func story(t *testing.T, c Config, steps func(w *World, a, b *machine)) {
+	t.Helper()
+	w := newWorld(c, nil)
+	_, err := w.play(func() {
+		w.firstStart()
+		w.awaitOK()
+		steps(w, w.machines[0], w.machines[1])
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// expectOn waits, and checks that only these machines run the group.
+func (w *World) expectOn(after time.Duration, machines ...*machine) {
+	w.wait(after)
+	var on []*machine
+	for _, m := range w.machines {
+		if m.services[0].vip || m.services[0].app.alive {
+			on = append(on, m)
+		}
+	}
+	if fmt.Sprint(on) != fmt.Sprint(machines) {
+		w.fail("script", "the group runs on %v, and not on %v: %s", on, machines, w.status())
+	}
+}
+
+func TestPlainStandbyWaitsForProof(t *testing.T) {
+	story(t, Arbitrated(Plain, 1), func(w *World, a, b *machine) {
+		w.inflict("isolate", a, time.Minute)
+		w.expectOn(59*second, a)
+		w.awaitOK()
+
+		w.inflict("stop heartbeatd", a, 20*second)
+		w.expectOn(5*second, b)
+		w.awaitOK()
+
+		w.inflict("break", b, forever)
+		w.expectOn(2 * time.Minute)
+		if a.heart.core.View().Nodes[1].Override == nil {
+			t.Error("the status offers no way out")
+		}
+		a.heart.event(cluster.IsOff{Node: b.name})
+		w.expectOn(5*second, a)
+
+		a.reboot("it boots alone")
+		w.expectOn(3 * time.Minute)
+	})
+}
+
+func TestPlainActiveNodeContinues(t *testing.T) {
+	for _, fault := range []string{"break", "isolate", "cut replication", "cut eth in", "pause vm", "hang drbdd", "stop heartbeatd"} {
+		c := Arbitrated(Plain, 1)
+		c.Timed, c.Serial, c.Shared = true, false, fault == "cut eth in"
+		story(t, c, func(w *World, _, b *machine) {
+			w.c.Progress = Progress{From: w.Now(), Outage: 10 * second}
+			w.inflict(fault, b, time.Minute)
+			w.wait(time.Minute)
+			w.clients[0].checkProgress()
+		})
+	}
+}
+
+func TestNodeWithTheClientsKeepsTheGroup(t *testing.T) {
+	for _, failback := range []cluster.Failback{cluster.FailbackOn, cluster.FailbackOff, cluster.FailbackLegacy} {
+		for _, perGroup := range []bool{false, true} {
+			for _, fault := range []string{"cut eth", "cut eth out", "pause vm"} { // Only the first takes the carrier away.
+				for cut := range 2 {
+					t.Run(fmt.Sprint(failback, perGroup, fault, cut), func(t *testing.T) {
+						c := Classic(1)
+						c.Failback, c.PerGroup, c.Serial = failback, perGroup, false
+						story(t, c, func(w *World, _, _ *machine) {
+							w.inflict(fault, w.machines[cut], 40*second)
+							w.expectOn(80*second, w.machines[1-cut])
+						})
+					})
+				}
+			}
+		}
+	}
+}
+
+func TestForkWithoutClientsKeepsTheFormerOwner(t *testing.T) {
+	story(t, Classic(1), func(w *World, a, _ *machine) {
+		w.clients[0].gone = true
+		w.inflict("cut everything", a, 40*second)
+		w.expectOn(60*second, a)
+	})
+}
+
+func TestClassicStaleCopyIsNotPromoted(t *testing.T) {
+	for _, end := range [][]string{{"stop heartbeatd"}, {"break"}, {"standby", "break"}} {
+		c := Classic(1)
+		c.Shared = false
+		story(t, c, func(w *World, a, b *machine) {
+			w.inflict("cut replication", a, forever)
+			w.expectOn(20*second, a)
+			for _, fault := range end {
+				w.expectOn(15*second, a)
+				w.inflict(fault, a, forever)
+			}
+			w.expectOn(30 * second)
+			b.reboot("the record must outlast this")
+			w.expectOn(6 * time.Minute)
+			w.pairs[0].Promote(b.i, false, func(ok bool) {
+				if ok {
+					t.Error("DRBD has promoted the stale copy without force")
+				}
+			})
+			w.expectOn(5 * second)
+			w.c.Classic = false // The operator gives the writes up.
+			w.pairs[0].Promote(b.i, true, func(bool) {})
+			w.expectOn(10*second, b)
+		})
+	}
+}
+
+func TestClassicFailoversStay(t *testing.T) {
+	for name, fault := range map[string]func(w *World, a, b *machine){
+		"power cut": func(w *World, a, _ *machine) { w.inflict("break", a, forever) },
+		"power cut of both": func(w *World, a, b *machine) {
+			w.inflict("break", a, forever)
+			w.inflict("power off", b, second)
+		},
+		"switchover after the loss of the only network card": func(w *World, a, _ *machine) {
+			w.inflict("cut eth", a, forever)
+			w.wait(30 * second)
+			w.inflict("standby", a, 0)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			story(t, Classic(1), func(w *World, a, b *machine) {
+				fault(w, a, b)
+				w.expectOn(6*time.Minute, b)
+			})
+		})
+	}
+}
+
+func TestLoneWriterIsRememberedWithoutItsDisk(t *testing.T) {
+	for _, setup := range []string{"F", Plain} {
+		story(t, Arbitrated(setup, 1), func(w *World, a, b *machine) {
+			w.inflict("cut bmc", b, 100*second)
+			w.inflict("isolate", b, 100*second)
+			w.expectOn(60*second, a)
+			w.inflict("fail disk", a, forever)
+			w.inflict("power off", a, second)
+			w.expectOn(3 * time.Minute)
+		})
+	}
+}
