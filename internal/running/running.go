@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
-	"syscall"
 	"time"
 
 	"example.org/classicha.git/internal/proc"
@@ -54,16 +53,6 @@ func (d Daemon) Versions() (running, installed string, differ bool) {
 	}
 	running, installed = d.version(dir+"exe"), d.version(dir+"root"+path)
 	return running, installed, running != "" && installed != "" && running != installed
-}
-
-// Version returns the running version, or "" if it is unknown or the process belongs to another user.
-func (d Daemon) Version() string {
-	dir := fmt.Sprintf("/proc/%d/", d.PID)
-	var st syscall.Stat_t
-	if syscall.Stat(dir, &st) != nil || int(st.Uid) != os.Geteuid() {
-		return ""
-	}
-	return d.version(dir + "exe")
 }
 
 func (d Daemon) version(program string) string {
