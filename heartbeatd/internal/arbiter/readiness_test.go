@@ -23,6 +23,7 @@ func TestReadinessDecide(t *testing.T) {
 		{change: func(r *Readiness) { r.LacksVote = true }, want: NoVote},
 		{change: func(r *Readiness) { r.Barred = true }, want: Barred},
 		{change: func(r *Readiness) { r.PortUnusable = true }, want: PortUnusable},
+		{change: func(r *Readiness) { r.Unfenced = true }, want: Unfenced},
 	} {
 		r := Readiness{Now: now, Allowed: 1, Available: 1, Fit: 1}
 		c.change(&r)

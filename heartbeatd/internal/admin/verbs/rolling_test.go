@@ -122,3 +122,15 @@ func TestANodeWithAnotherSortOrderGetsTheGroupOnlyByForce(t *testing.T) {
 		runs("db", "b")(t, w)
 	})
 }
+
+func TestRollingKeepsTheMajority(t *testing.T) {
+	for third, refuses := range map[string]bool{"active": false, "dead": true} {
+		v := &cluster.View{Quorum: &cluster.QuorumView{Expected: 3}, Nodes: []cluster.NodeView{{Name: "a", Status: "active"}, {Name: "b", Status: "active"}, {Name: "c", Status: third}}}
+		if err := requireMajorityWithout(v, "a"); (err != nil) != refuses {
+			t.Errorf("while c is %s, the stop of a gives %v", third, err)
+		}
+		if err := requireMajorityWithout(v, "c"); err != nil {
+			t.Errorf("while c is %s, its stop gives %v", third, err)
+		}
+	}
+}

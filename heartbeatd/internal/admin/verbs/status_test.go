@@ -3,10 +3,12 @@ package verbs
 import (
 	"bytes"
 	"encoding/json"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
@@ -39,6 +41,21 @@ func TestStatusWaitsForOK(t *testing.T) {
 			took := time.Since(start).Truncate(5 * time.Second)
 			if json.Unmarshal(out.Bytes(), &s) != nil || (s.Severity == "OK") != c.ok || (err == nil) != c.ok || took != c.took {
 				t.Errorf("--%s: %v after %v: %s", c.option, err, took, &out)
+			}
+		})
+	}
+}
+
+func TestStatusDoesNotWaitForAWitness(t *testing.T) {
+	v := samples.Healthy()
+	v.Troubles, v.Health = []cluster.Trouble{{Kind: "no_witness", Subject: "cluster", Text: "there is no witness"}}, nil
+	for option, succeeds := range map[string]bool{"wait": true, "verbose": false} {
+		synctest.Test(t, func(t *testing.T) {
+			var out bytes.Buffer
+			network := host.Open(t.TempDir(), false)
+			c := &call{Session: run.New(network, "", run.Options{Out: &out}), options: map[string][]string{option: {""}}, network: network}
+			if err := showStatus(t.Context(), c, func() overview.Status { return overview.Of(v) }); (err == nil) != succeeds || !strings.Contains(out.String(), "hb witness HOST") {
+				t.Errorf("--%s: %v: %s", option, err, &out)
 			}
 		})
 	}
