@@ -101,6 +101,9 @@ func (c *cluster) measure(r *result) {
 	}
 
 	repaired := time.Now()
+	if r.mayFork() { // Only the operator can end the split brain.
+		r.heal = briefly
+	}
 	if c.await(cmp.Or(r.heal, defaultHeal), isRedundant) {
 		r.redundant = time.Since(repaired)
 	} else {

@@ -22,7 +22,13 @@ import (
 // FC is F with method=cycle. The suffix -fast stands for hb tune --timings=fast, and -slow for the slowest store that works.
 type setup string
 
-var allSetups = []setup{"F", "W", "FW", "B", "BP", "FC", "F-fast", "W-fast", "FW-fast", "B-slow"}
+var allSetups = []setup{"F", "W", "FW", "B", "BP", "FC", "F-fast", "W-fast", "FW-fast", "B-slow", plain, classic}
+
+// These setups have neither a fence device nor a witness.
+const (
+	plain   setup = "P" // hb init alone has written the files.
+	classic setup = "C" // They are those of Heartbeat and DRBD, without haext.cf.
+)
 
 func (s setup) hasFencing() bool { return strings.Contains(string(s), "F") }
 func (s setup) hasWitness() bool { return strings.Contains(string(s), "W") }
@@ -33,6 +39,7 @@ func (s setup) hasVote() bool    { return s.hasWitness() || s.hasBucket() }
 type cluster struct {
 	*machines.Site
 	t         *testing.T
+	installed setup
 	client    *client
 	twoOwners atomic.Int64   // counts the ticks at which both nodes had the virtual IP
 	owned     [2]atomic.Bool // see hadAddress
@@ -80,7 +87,7 @@ END`
 
 func newCluster(t *testing.T, image *machines.System, s setup) *cluster {
 	t.Helper()
-	c := &cluster{t: t, Site: machines.NewSite(t, image, machines.SiteOptions{DiskSize: 192 << 20, Witness: s.hasWitness(), FallibleVar: true, Manager: machines.Networkd})}
+	c := &cluster{t: t, installed: s, Site: machines.NewSite(t, image, machines.SiteOptions{DiskSize: 192 << 20, Witness: s.hasWitness(), FallibleVar: true, Manager: machines.Networkd})}
 	if s.hasBucket() {
 		c.addBucket(s)
 	}
@@ -135,6 +142,9 @@ func (c *cluster) install(s setup) {
 	}
 	if strings.HasSuffix(string(s), "-fast") {
 		c.tuneToFast()
+	}
+	if s == classic {
+		c.useClassicFiles()
 	}
 	if s == "B-slow" {
 		c.usual = s3test.Slow(1400 * time.Millisecond)
@@ -213,6 +223,7 @@ func (c *cluster) setSlowBoot(slow bool) {
 const (
 	isRedundant = "drbdadm dstate r0 | grep -q UpToDate/UpToDate && hb_mon -s | grep -q '2 of 2 nodes active'"
 	isOK        = "hb_mon -s | grep -q ^OK"
+	isSettled   = "hb status --timeout=1" // The only warning may be that there is no witness.
 )
 
 // await reports whether the client is served and the condition holds on both nodes within the timeout.
@@ -226,8 +237,12 @@ func (c *cluster) await(timeout time.Duration, condition string) bool {
 	return false
 }
 
-// restore does what an operator would do to get the status OK, and finally cycles the power. It never discards data.
+// restore does what an operator would do to get the status OK, and finally cycles the power. Only with the classic files does it discard a copy.
 func (c *cluster) restore() error {
+	healthy := isOK
+	if c.installed == plain {
+		healthy = isSettled
+	}
 	for attempt := range 5 {
 		if attempt == 3 {
 			c.t.Logf("cycling the power, because the status is:\n%s", c.status())
@@ -237,10 +252,13 @@ func (c *cluster) restore() error {
 			must(c.t, c.onBoth((*machines.Machine).PowerOff))
 		}
 		must(c.t, c.onBoth((*machines.Machine).PowerOn))
+		if c.installed == classic {
+			c.discardIdleCopy()
+		}
 		_ = c.onBoth(func(m *machines.Machine) error { // This fails on a node that still boots.
 			return shell(m, isRedundant+" || { drbdadm adjust r0; systemctl start --no-block heartbeat; }; hb_maint off; hb_cleanup; hb_link reset")
 		})
-		if c.await(time.Duration(1+attempt)*8*time.Second, isOK) {
+		if c.await(time.Duration(1+attempt)*8*time.Second, healthy) {
 			return nil
 		}
 	}

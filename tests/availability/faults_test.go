@@ -87,7 +87,7 @@ func faults(s setup) []fault {
 	if s.hasBucket() {
 		list = append(list, bucketFaults()...)
 	}
-	return append(list,
+	list = append(list,
 		switchOutage("switch", 18, allCables), // The network returns while a fence agent may still be trying.
 		switchOutage("switch", 30, allCables),
 		switchOutage("data-switch", 30, dataCables),
@@ -106,6 +106,10 @@ func faults(s setup) []fault {
 		sitePowerCut("site-standby-returns", standby),
 		fault{name: "fs-full", role: active, effect: fill, watch: briefly},
 	)
+	if s == classic {
+		return cutsOnly(list)
+	}
+	return list
 }
 
 func power(_ *cluster, m *machines.Machine, on bool) error {

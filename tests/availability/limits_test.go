@@ -49,6 +49,8 @@ func (c cell) exempt() bool {
 	switch {
 	case c.second != nil:
 		return true
+	case c.setup == classic: // Nothing watches the client link, and silence is proof.
+		return c.role == active && c.is("client-cable", "data-cables")
 	case c.is("fs-full"): // Both copies are full.
 		return true
 	case c.state.lacks == management && (c.role == active || strings.HasPrefix(c.name, "site-")): // The operator has forbidden any start.
@@ -68,7 +70,7 @@ func (c cell) limit() time.Duration {
 		return 25 * time.Second
 	case c.role == active, strings.HasPrefix(c.name, "site-"):
 		return 45 * time.Second
-	case c.needsLease():
+	case c.needsLease() && c.setup.hasFencing():
 		return 30 * time.Second
 	case c.is("slow-bmc") && !c.canVote():
 		return 15*time.Second + slowOff

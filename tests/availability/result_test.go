@@ -29,7 +29,7 @@ func (r *result) verdict() (text string, passed bool) {
 	switch {
 	case r.lost > 0:
 		return "LOST COMMITS", false
-	case r.twoOwners > 0:
+	case r.twoOwners > 0 && !r.mayFork():
 		return "TWO OWNERS", false
 	case !r.complete:
 		return "INCOMPLETE", false
