@@ -105,6 +105,8 @@ type Env struct {
 	MirrorOf func(device string) string
 	// RealPath follows symbolic links; a path that does not exist stays as it is.
 	RealPath func(path string) string
+	// Virtual reports whether this host is a virtual machine.
+	Virtual func() bool
 	// CorePattern and CoreUsesPID are the two files of /proc/sys/kernel without
 	// newline; empty is unknown. The original warns about their defaults.
 	CorePattern, CoreUsesPID string

@@ -43,12 +43,14 @@ type Config struct {
 
 	RunsEverywhere []string // words of haresources that haext.cf allows on all nodes
 	AtNode         []string // words of haresources that reachable_at_node names
+
+	Virtual func() bool // This is Env.Virtual, and may be nil.
 }
 
 // Load parses all files. The findings of all of them are returned; whether the
 // daemon may start, and what it logs, is StartLog's answer.
 func Load(files Files, env Env) (*Config, Findings) {
-	c := &Config{Ext: DefaultExt()}
+	c := &Config{Ext: DefaultExt(), Virtual: env.Virtual}
 	var all, fs Findings
 	if files.HA.Err != nil {
 		all = append(all, MissingHA(files.HA.Name, files.HA.Err)...)

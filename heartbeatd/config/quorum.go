@@ -147,9 +147,10 @@ func checkQuorum(e *Ext, ha *HA) (fs Findings) {
 // watchdog can enforce that.
 func resolveQuorum(e *Ext, ha *HA, env Env) {
 	switch q := &e.Quorum; {
+	case ha.AutoFailback == FailbackLegacy:
 	case len(ha.Nodes) == 2 && q.Policy == quorum.Freeze && q.Witness == "":
 		q.Policy, e.ManualFailover = quorum.Ignore, true
-	case len(ha.Nodes) == 2 && !e.Has("no_quorum") && e.TrackCopies && !ha.FencingConfigured() && ha.AutoFailback != FailbackLegacy:
+	case len(ha.Nodes) == 2 && !e.Has("no_quorum") && e.TrackCopies && !ha.FencingConfigured():
 		e.ManualFailover = true // The last fence device or witness has been removed by hand.
 	case len(ha.Nodes) > 2 && !e.Has("no_quorum") && e.Emergency == "reboot" && ha.Watchdog != "" && env.FileAt(ha.Watchdog, CharDevice).Kind == CharDevice:
 		q.Policy, q.Time = quorum.Stop, quorumTime

@@ -57,6 +57,7 @@ type Answers struct {
 	Slow     bool // --timings=slow
 	Fast     bool // --timings=fast
 	NoFreeze bool // A node runs 0.6.0; see design.Cluster.NoFreeze.
+	Virtual  bool // The nodes are virtual machines.
 	Pausable bool // All groups have a mirror and can be paused, so a short stop time is enough.
 
 	Gateway   netip.Addr // the ping node; not valid: none

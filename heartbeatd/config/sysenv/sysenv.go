@@ -63,6 +63,7 @@ func Env(dir string) config.Env {
 		UnitFiles:    func(unit string) []string { return unitFiles(systemd.Dirs, unit) },
 		MirrorOf:     mirrorOf(dir),
 		RealPath:     resource.RealPath,
+		Virtual:      virtual,
 		CorePattern:  firstLine("/proc/sys/kernel/core_pattern"),
 		CoreUsesPID:  firstLine("/proc/sys/kernel/core_uses_pid"),
 	}

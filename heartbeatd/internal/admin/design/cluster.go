@@ -34,6 +34,7 @@ type Cluster struct {
 	// which refuses no_quorum freeze without a witness.
 	NoFreeze bool
 	NoDrbdd  bool // The mirrors may run on the kernel's DRBD, so drbdd.cf gets no settings.
+	Virtual  bool // This node is a virtual machine. A pause would stop its clock, and so extend its lease.
 	// Pausable says that all groups are known to be pausable, and that the watchdogs are fast enough. Files cannot show that.
 	Pausable bool
 

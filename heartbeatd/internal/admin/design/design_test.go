@@ -1,6 +1,7 @@
 package design_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -25,7 +26,7 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-// initialized returns the files of hb init. The options are 0.6.0, fence, witness, bucket, mirror, pausable, slow, fast, two services, and lines for --set.
+// initialized returns the files of hb init. The options are 0.6.0, virtual, fence, witness, bucket, mirror, pausable, slow, fast, two services, and lines for --set.
 func initialized(t *testing.T, options ...string) files.Set {
 	t.Helper()
 	a := &setup.Answers{Links: []string{"eth0", "eth1"}, Keys: []byte(keys), Secret: "secret"}
@@ -42,6 +43,8 @@ func initialized(t *testing.T, options ...string) files.Set {
 			must(t, a.SetWitness("s3://example-ha/db endpoint=https://s3.example.org secrets=/etc/ha.d/bucket.secrets"))
 		case "0.6.0":
 			a.NoFreeze = true
+		case "virtual":
+			a.Virtual = true
 		case "pausable":
 			a.Pausable = true
 		case "slow", "fast":
@@ -172,6 +175,22 @@ func TestOnlyTuneMakesAnOlderPairWaitForTheOperator(t *testing.T) {
 	c.NoFreeze = false
 	if changes := names(c.Tune().Changes); changes != "" {
 		t.Errorf("with no_quorum ignore, %s change", changes)
+	}
+}
+
+func TestAVirtualMachineGetsNoLease(t *testing.T) {
+	guest := env
+	guest.Heartbeat.Virtual = func() bool { return true }
+	for options, want := range map[string]string{"": "failover_lease", "virtual": "", "failover_lease 40s": ""} {
+		c, err := design.Read(initialized(t, "fence", "mirror", cmp.Or(options, "pausable")), guest)
+		must(t, err)
+		changes := c.Tune().Stage(design.Protect)
+		if got := names(changes); got != want || want != "" && changes[0].Value != "" {
+			t.Errorf("with %q, hb tune changes %+v", options, changes)
+		}
+		if _, has := c.Present[design.Directive("failover_lease")]; has == (options == "virtual") {
+			t.Errorf("with %q, hb init has written %v", options, c.Present)
+		}
 	}
 }
 

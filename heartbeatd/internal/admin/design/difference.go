@@ -48,7 +48,7 @@ func (c Cluster) Tune() Difference {
 		case all.Get(k).Value != "":
 			return true
 		case k.Name == "failover_lease":
-			return c.Witness != "" || c.Timings == Slow && !c.Own.has(k)
+			return c.Witness != "" || (c.Timings == Slow || c.Virtual) && !c.Own.has(k)
 		}
 		return k.Name == "ping-timeout" && !c.Own.has(k) // The slow timings have left it.
 	})

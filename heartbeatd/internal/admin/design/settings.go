@@ -188,7 +188,7 @@ func (b *builder) mirrors() {
 		b.bootWaits(mirror, tracks && suspends)
 		b.timeouts(mirror)
 	}
-	if b.Witness == "" && len(b.Devices) > 0 && tracks && anySuspends && b.Timings != Slow && !slices.ContainsFunc(b.Devices, arbiter.MayFenceGuest) {
+	if b.Witness == "" && len(b.Devices) > 0 && tracks && anySuspends && b.Timings != Slow && !b.Virtual && !slices.ContainsFunc(b.Devices, arbiter.MayFenceGuest) {
 		ha := &config.HA{Deadtime: b.effective.time("deadtime"), Keepalive: b.effective.time("keepalive")}
 		if b.isFast() { // A standby may wait for three times stonith_delay, which does not shrink.
 			ha.Keepalive, ha.Deadtime = duration(twoLinksTimings[0]), duration(twoLinksTimings[2])

@@ -29,6 +29,9 @@ func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
 		}
 		a.Encrypt = supports.TLS
 	}
+	if virtual := i.Here.Env().Virtual; virtual != nil && len(a.Devices) > 0 && i.usual() {
+		a.Virtual = virtual()
+	}
 	i.detectLinks(a)
 	if err := i.detectPausable(ctx, a); err != nil {
 		return err
