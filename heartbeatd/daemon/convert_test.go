@@ -52,7 +52,7 @@ func TestCoreConfig(t *testing.T) {
 			{Home: "node2", Key: "10.0.0.10", Resources: []string{"10.0.0.10"}, IDs: []string{"hrMMDwzQ"}},
 		},
 		Keys: c.Keys, Netstring: true, CompressAbove: 4096, LogBadPack: true, Fencing: true, Ipfail: true, Pid: 77, Encrypt: "no",
-		GroupsAtOnce: 1, PeerAddrs: []netip.Addr{netip.MustParseAddr("10.0.0.2")},
+		FollowUses: true, QuorumImplied: true, GroupsAtOnce: 1, PeerAddrs: []netip.Addr{netip.MustParseAddr("10.0.0.2")},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

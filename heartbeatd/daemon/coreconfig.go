@@ -10,7 +10,6 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/tiebreaker"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -62,7 +61,7 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 		cc.ManualFailover, cc.QuorumImplied = c.Gap() == config.NoFailover, !c.Ext.Has("no_quorum")
 		cc.TrackCopies = c.Ext.TrackCopies && (arbitrated || cc.ManualFailover)
 		declined := c.Ext.Has("track_copies") && !c.Ext.TrackCopies
-		cc.FollowUses = len(ha.Nodes) == 2 && len(drbd.Uses(scriptGroups(c)...)) > 0 && !declined && (!cc.TrackCopies || !arbitrated)
+		cc.FollowUses = len(ha.Nodes) == 2 && !declined && (!cc.TrackCopies || !arbitrated)
 		if cc.Quorum.Witness == "" {
 			cc.FailoverLease = c.Ext.FailoverLease
 		} else if cc.Fencing && !slices.ContainsFunc(ha.Stonith, func(s config.StonithSpec) bool { return arbiter.MayFenceGuest(strings.TrimPrefix(s.Type, "rhcs/")) }) {

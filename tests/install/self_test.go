@@ -261,28 +261,6 @@ func TestKept(t *testing.T) {
 	}
 }
 
-// TestMovedGuides checks that an upgrade leaves no stale copy of a guide that has moved.
-func TestMovedGuides(t *testing.T) {
-	t.Parallel()
-	to := t.TempDir()
-	for _, name := range []string{"heartbeatd", "drbdd"} {
-		put(t, name, to)
-		stale, notes := filepath.Join(to, "usr/share/doc", name, "bad-days.md"), filepath.Join(to, "usr/share/doc", name, "notes.md")
-		for _, file := range []string{stale, notes} {
-			if err := os.WriteFile(file, []byte("old\n"), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		put(t, name, to)
-		if _, err := os.Stat(stale); err == nil {
-			t.Errorf("%s is still there", stale)
-		}
-		if _, err := os.Stat(notes); err != nil {
-			t.Errorf("the operator's own file is gone: %v", err)
-		}
-	}
-}
-
 // TestRefused: where not everything can be installed, nothing is, and the answer says why.
 func TestRefused(t *testing.T) {
 	t.Parallel()

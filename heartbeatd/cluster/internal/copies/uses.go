@@ -190,7 +190,7 @@ func (u *Uses) Report() string {
 func (u *Uses) Sent() { u.sent = u.Report() }
 
 // HasNews reports whether the peer should get a status at once.
-func (u *Uses) HasNews() bool { return u.sent != u.Report() }
+func (u *Uses) HasNews() bool { return len(u.Mirrors) > 0 && u.sent != u.Report() }
 
 // Receive takes UseField from the peer's newest message. It is empty if the peer does not send it.
 func (u *Uses) Receive(text string) {

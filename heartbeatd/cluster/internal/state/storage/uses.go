@@ -33,7 +33,7 @@ func (st *State) used(groups ...int) (list []*copies.Used) {
 
 // ReportUses adds copies.UseField to a message of type t.
 func (st *State) ReportUses(t string, m *message.Message) {
-	if st.Uses == nil || !slices.Contains(carriesUses, t) {
+	if st.Uses == nil || len(st.Uses.Mirrors) == 0 || !slices.Contains(carriesUses, t) {
 		return
 	}
 	st.growUses()
@@ -64,7 +64,14 @@ func (st *State) ReceiveUses(p *roster.Peer, m *message.Message) {
 func (st *State) surroundings(m *copies.Used) copies.Surroundings {
 	s := copies.Surroundings{Now: st.clock.Now, Keepalive: st.cfg.Keepalive, Deadtime: st.cfg.Deadtime}
 	g, p := st.cfg.Layout.GroupIndex(m.Group), st.roster.Other()
-	if g < 0 {
+	if g < 0 { // A script of any group may use the mirror.
+		for g := range st.groups.Here {
+			if st.groups.Here[g].State.Runs() {
+				if s.ClientsLost = st.clientnet.LostFor(g, m.ApartAt); !s.ClientsLost {
+					break
+				}
+			}
+		}
 		return s
 	}
 	s.Runs, s.ClientsLost = st.groups.Here[g].State.Runs(), st.clientnet.LostFor(g, m.ApartAt)
@@ -76,7 +83,7 @@ func (st *State) surroundings(m *copies.Used) copies.Surroundings {
 
 func (st *State) growUses() {
 	for _, m := range st.Uses.Mirrors {
-		if m.Group != "" {
+		if m.Group != "" || st.Copies == nil {
 			m.Grow(st.surroundings(m))
 		}
 	}
