@@ -7,11 +7,13 @@ import (
 )
 
 // classicFiles replaces what hb init has written. The waits at boot are shorter than usual, so that a cell outlasts them.
+// As hb check advises, the boot does not wait for the direct cable.
 const classicFiles = `rm /etc/ha.d/haext.cf
 printf '%s\n' 'logfacility local0' 'keepalive 2' 'deadtime 10' 'warntime 6' 'initdead 20' 'bcast eth0 eth2' 'auto_failback on' 'node serv-a serv-b' >/etc/ha.d/ha.cf
 echo 'resource r0 { protocol C; startup { wfc-timeout 5; degr-wfc-timeout 5; } syncer { rate 700000K; al-extents 257; }
 	device /dev/drbd0; disk /dev/sdb; meta-disk internal;
 	on serv-a { address 198.51.100.11:7788; } on serv-b { address 198.51.100.12:7788; } }' >/etc/drbd.conf
+printf '[Link]\nRequiredForOnline=no\n' >>/etc/systemd/network/eth1.network
 drbdadm adjust r0`
 
 func (c *cluster) useClassicFiles() {

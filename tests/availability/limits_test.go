@@ -51,6 +51,8 @@ func (c cell) exempt() bool {
 		return true
 	case c.setup == classic: // Nothing watches the client link, and silence is proof.
 		return c.role == active && c.is("client-cable", "data-cables")
+	case c.setup == plain && c.role == active && c.is("data-cables"): // These are all of its heartbeat links.
+		return true
 	case c.is("fs-full"): // Both copies are full.
 		return true
 	case c.state.lacks == management && (c.role == active || strings.HasPrefix(c.name, "site-")): // The operator has forbidden any start.

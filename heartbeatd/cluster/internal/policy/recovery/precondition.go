@@ -26,12 +26,22 @@ func (rr *Rules) lacksPrecondition(g int) bool {
 	})
 }
 
+// listensForPeer reports whether a peer may have been silent only because this node had no network. A start would take
+// the clients from that peer, and their writes would be lost when the nodes meet.
+func (rr *Rules) listensForPeer() bool {
+	return rr.clock.Now.Before(rr.offlineAt.Add(rr.cfg.Deadtime)) &&
+		slices.ContainsFunc(rr.roster.Others, func(p *roster.Peer) bool { return p.Failed() && !p.FencedHere() })
+}
+
 // PreconditionTimers clears a failed start once the missing disk or network has arrived, and starts the group if it runs
 // nowhere. Otherwise the order of a boot would decide whether the service needs an operator.
 func (rr *Rules) PreconditionTimers() {
 	for g := range rr.groups.Here {
 		h := &rr.groups.Here[g]
-		if h.Precondition == groups.PreconditionMet || rr.lacksPrecondition(g) || rr.groups.Jobs.Pending(g) || rr.gate.Refuses() {
+		if rr.carriers.Lacks(rr.roster.Self.Index, g) {
+			rr.offlineAt = rr.clock.Now
+		}
+		if h.Precondition == groups.PreconditionMet || rr.lacksPrecondition(g) || rr.listensForPeer() || rr.groups.Jobs.Pending(g) || rr.gate.Refuses() {
 			continue
 		}
 		if h.Precondition == groups.PreconditionUnrelated && slices.ContainsFunc(rr.roster.Nodes, func(p *roster.Peer) bool { return p != rr.roster.Self && p.Stays() && rr.roster.MayRunOn(p, g) }) {

@@ -6,6 +6,7 @@ package recovery
 
 import (
 	"slices"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
 	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
@@ -38,6 +39,8 @@ type Outlet interface {
 
 // Rules decide whether a group with a fault is repaired here or moves.
 type Rules struct {
+	offlineAt time.Time // A virtual IP of this node last lacked its network at this time.
+
 	cfg       *settings.Config
 	clock     *model.Clock
 	log       *eventlog.Log
