@@ -155,9 +155,10 @@ func (m *Used) AwaitsClients() bool {
 	return m.contact == apart && m.clientsAt.IsZero() && m.Own.Use < arbiter.Served && !m.Stale
 }
 
-// ClientArrived notes traffic at a virtual IP of the mirror's group.
+// ClientArrived notes traffic at a virtual IP of the mirror's group. Traffic during the stop does not reopen a contest that
+// the peer has won by its clients.
 func (m *Used) ClientArrived(now time.Time) {
-	if m.AwaitsClients() {
+	if m.AwaitsClients() && (!m.gaveWay || m.Peer.Use < arbiter.Reached) {
 		m.clientsAt = now
 	}
 }

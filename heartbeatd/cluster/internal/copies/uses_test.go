@@ -30,6 +30,18 @@ func TestStandbyOfHeartbeatJudgesItself(t *testing.T) {
 	}
 }
 
+func TestClientDuringTheStopDoesNotSaveTheLoser(t *testing.T) {
+	now := time.Unix(1000, 0)
+	u, m := disconnectedStandby(now, Records{"r0": arbiter.WroteAlone})
+	u.Receive("1 20r0")
+	m.GiveWay()
+	m.ClientArrived(now)
+	m.Grow(Surroundings{Now: now})
+	if !m.Barred() {
+		t.Errorf("the copy is not barred: %+v", m)
+	}
+}
+
 func FuzzUseField(f *testing.F) {
 	f.Add("1 31r0 10r1")
 	f.Add("2 31r0")
