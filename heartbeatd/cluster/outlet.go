@@ -41,7 +41,7 @@ func (o outlet) Probe(id uint64, resources []ResourceAt, routine bool) {
 	o.n.do(Probe{ID: id, Resources: resources, Routine: routine})
 }
 
-func (o outlet) Announce(g int) { o.n.do(Announce{Groups: []int{g}}) }
+func (o outlet) Announce(g int) { o.n.recovery.AddressReturned(g) }
 
 func (o outlet) SendAlsoTo(m *message.Message, routes []clone.Route) {
 	o.n.send(m)
@@ -76,7 +76,6 @@ func (o outlet) AlertLink(faulty bool, node, link, reason string) {
 	o.n.alert(a)
 }
 
-func (o outlet) AnnounceGroups(groups []int)   { o.n.do(Announce{Groups: groups}) }
 func (o outlet) QuorumTaken()                  { o.n.do(QuorumTaken{}) }
 func (o outlet) RecallStandby(resource string) { o.n.do(RecallStandby{Resource: resource}) }
 func (o outlet) Fenced(node string)            { o.n.do(WasReset{Node: node}) }
@@ -141,4 +140,10 @@ func (o outlet) Released(stuck []int)       { o.n.released(stuck) }
 
 func (o outlet) Restart(monitor, from int, scope supervise.Scope) {
 	o.n.recovery.Restart(monitor, from, scope == supervise.ItselfOnly)
+}
+
+func (o outlet) AnnounceGroups(groups []int) {
+	if len(groups) > 0 {
+		o.n.do(Announce{Groups: groups})
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // PreconditionOf classifies a failed start of group g. A failure while a disk or network was missing says nothing about the service.
@@ -29,13 +30,37 @@ func (rr *Rules) lacksPrecondition(g int) bool {
 // listensForPeer reports whether a peer may have been silent only because this node had no network. A start would take
 // the clients from that peer, and their writes would be lost when the nodes meet.
 func (rr *Rules) listensForPeer() bool {
-	return rr.clock.Now.Before(rr.offlineAt.Add(rr.cfg.Deadtime)) &&
-		slices.ContainsFunc(rr.roster.Others, func(p *roster.Peer) bool { return p.Failed() && !p.FencedHere() })
+	return rr.clock.Now.Before(rr.offlineAt.Add(rr.cfg.Deadtime)) && rr.hasSilentPeer()
+}
+
+func (rr *Rules) hasSilentPeer() bool {
+	return slices.ContainsFunc(rr.roster.Others, func(p *roster.Peer) bool { return p.Failed() && !p.FencedHere() })
+}
+
+// AddressReturned announces the virtual IPs of group g. Where silence causes a takeover, the peer may have the clients, so
+// the announcement waits until the nodes can have met.
+func (rr *Rules) AddressReturned(g int) {
+	if !rr.hasSilentPeer() || rr.cfg.Fencing || rr.cfg.ManualFailover || rr.cfg.Quorum.Policy != quorum.Ignore {
+		rr.out.AnnounceGroups([]int{g})
+		return
+	}
+	rr.unannounced, rr.announceAt = append(rr.unannounced, g), rr.clock.Now.Add(rr.cfg.Deadtime)
+}
+
+// announceReturned needs no deadline, because each heartbeat of this node leads here.
+func (rr *Rules) announceReturned() {
+	if len(rr.unannounced) == 0 || rr.clock.Now.Before(rr.announceAt) {
+		return
+	}
+	kept := slices.DeleteFunc(rr.groups.Running(), func(g int) bool { return !slices.Contains(rr.unannounced, g) || rr.groups.Jobs.Pending(g) })
+	rr.unannounced = nil
+	rr.out.AnnounceGroups(kept)
 }
 
 // PreconditionTimers clears a failed start once the missing disk or network has arrived, and starts the group if it runs
 // nowhere. Otherwise the order of a boot would decide whether the service needs an operator.
 func (rr *Rules) PreconditionTimers() {
+	rr.announceReturned()
 	for g := range rr.groups.Here {
 		h := &rr.groups.Here[g]
 		if rr.carriers.Lacks(rr.roster.Self.Index, g) {

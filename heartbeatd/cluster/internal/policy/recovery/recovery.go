@@ -32,6 +32,7 @@ import (
 
 // Outlet is what this package can request of the node.
 type Outlet interface {
+	AnnounceGroups(groups []int)
 	LogAs(source, text string)
 	RecallStandby(resource string)
 	Send(m *message.Message)
@@ -40,6 +41,9 @@ type Outlet interface {
 // Rules decide whether a group with a fault is repaired here or moves.
 type Rules struct {
 	offlineAt time.Time // A virtual IP of this node last lacked its network at this time.
+
+	unannounced []int // The addresses of these groups have returned, and are announced at announceAt.
+	announceAt  time.Time
 
 	cfg       *settings.Config
 	clock     *model.Clock
