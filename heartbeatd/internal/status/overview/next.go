@@ -133,6 +133,9 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 			return f.awaitBoot(n)
 		}
 		if awaited := f.awaitedNodes(); len(awaited) > 0 {
+			if _, manual := f.find("no_witness", "cluster"); manual {
+				return f.wait("Start " + awaited[0] + ". When initdead has expired, the status shows how to continue without it")
+			}
 			return f.wait("Start " + strings.Join(awaited, " and ") + ", or let initdead expire")
 		}
 	case "fence_device_failed":
