@@ -122,6 +122,8 @@ func (m *Used) Grow(s Surroundings) {
 	case m.gaveWay && s.Runs, m.Stale:
 	case !m.clientsAt.IsZero() && s.Runs && s.Now.Sub(m.clientsAt) >= arbiter.ServedAfter(s.Keepalive, m.Peer.Use > arbiter.Unused):
 		m.Own.Use = arbiter.Served
+	case !m.clientsAt.IsZero() && !s.Runs && m.Peer.Use == arbiter.Unused: // The group has stopped before any rival was heard.
+		m.Own.Use = arbiter.Served
 	case !m.clientsAt.IsZero():
 		m.Own.Use = max(m.Own.Use, arbiter.Reached)
 	case m.writes && !s.ClientsLost:

@@ -42,6 +42,16 @@ func TestClientDuringTheStopDoesNotSaveTheLoser(t *testing.T) {
 	}
 }
 
+func TestAStopInThePartitionKeepsTheClients(t *testing.T) {
+	now := time.Unix(1000, 0)
+	u, m := disconnectedStandby(now, Records{"r0": arbiter.WroteAlone})
+	m.ClientArrived(now)
+	m.Grow(Surroundings{Now: now, Keepalive: time.Second})
+	if u.Receive("1 21r0"); m.Barred() {
+		t.Errorf("a peer that got its clients after the partition has won: %+v", m)
+	}
+}
+
 func FuzzUseField(f *testing.F) {
 	f.Add("1 31r0 10r1")
 	f.Add("2 31r0")
