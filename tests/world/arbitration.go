@@ -148,7 +148,7 @@ func (h *heart) arbitrationAction(a cluster.Action) {
 func (h *heart) setPaused(paused bool, done cluster.Event) {
 	for _, g := range h.paused {
 		s := h.m.services[g]
-		if s.vip, s.active = !paused, false; !paused {
+		if s.vip, s.active, s.frozen = !paused, false, paused; !paused {
 			h.m.w.activate(s)
 		}
 	}

@@ -29,7 +29,7 @@ func (h *heart) barred(g int) bool {
 	if record := h.copies[name(g)]; record != "" && record != "current" {
 		return true
 	}
-	if w.c.Setup == Plain { // It needs a message of its peer, and X1 checks what that causes.
+	if w.c.Setup == Plain { // It needs a message of its peer. D5 and X1 check the promotion that follows.
 		return true
 	}
 	if w.c.Witness {

@@ -69,7 +69,7 @@ func (w *World) excusedByPause(winner, loser *service) bool {
 	m.clockPause.overtaken = true
 	m.after(left, func() {
 		// Only the loser's own maintenance mode lets it serve. That of the winner merely lets its stop hang.
-		remains := loser.vip || loser.app.alive || loser.active && !winner.m.heart.inMaintenance()
+		remains := loser.vip || loser.app.alive && !loser.frozen || loser.active && !winner.m.heart.inMaintenance()
 		if winner.active && remains && !m.heart.inMaintenance() {
 			w.fail("H1", "group %d is still active on both nodes %s after the pause of %s", loser.g, limit, m)
 		}

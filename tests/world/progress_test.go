@@ -3,6 +3,7 @@ package world_test
 import (
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"testing"
@@ -84,6 +85,22 @@ func TestPlainWorld(t *testing.T) {
 	runLong(t, func(seed uint64) world.Config { return world.DrawSetup(world.Plain, seed) })
 }
 
+// harmless lists the exceptions that excuse neither a second owner nor the loss of a synced write.
+var harmless = []string{
+	"barredByCluster", "unflushedWrite", "failedWrite", "failedDisk", "diskWasAway", "abandonedIO", "diskLostInPromotion", "stoppedInMaintenance",
+	"clusterWithoutFencing", "splitBrainAllowed", // They follow a command of the operator, and X1 still checks each synced write.
+}
+
+// checkPlain allows no other exception in a cluster of plain hb init.
+func checkPlain(used map[string]int) error {
+	for _, name := range slices.Sorted(maps.Keys(used)) {
+		if !slices.Contains(harmless, name) {
+			return fmt.Errorf("a cluster of plain hb init needs the exception %s", name)
+		}
+	}
+	return nil
+}
+
 func TestClassicWorld(t *testing.T) { runLong(t, world.DrawClassic) }
 
 func runLong(t *testing.T, draw func(seed uint64) world.Config) {
@@ -95,7 +112,10 @@ func runLong(t *testing.T, draw func(seed uint64) world.Config) {
 	}
 	results := make([]world.Stats, max(count/3, 1))
 	for _, f := range seeds.Run(first, uint64(len(results)), 25, func(seed uint64) (err error) {
-		results[seed-first], err = world.Run(draw(seed), out)
+		c := draw(seed)
+		if results[seed-first], err = world.Run(c, out); err == nil && c.Setup == world.Plain {
+			err = checkPlain(results[seed-first].Exceptions)
+		}
 		return err
 	}) {
 		t.Errorf("seed %d: %v\nrepeat: WORLD_SEED=%d go test -v -run %s ./tests/world", f.Seed, f.Err, f.Seed, t.Name())

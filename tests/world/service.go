@@ -15,6 +15,7 @@ type service struct {
 	chain   []resource
 	busy    int  // scripts that run
 	active  bool // some of it is or may be running here
+	frozen  bool // no_quorum_pause has halted its application
 	crashed bool // it was active when the power went, nobody made sure that it is gone
 
 	activeAt time.Duration
@@ -52,7 +53,7 @@ func newService(m *machine, g int) *service {
 
 // off: the power went.
 func (s *service) off() {
-	s.vip, s.busy, s.unfinished = false, 0, false
+	s.vip, s.busy, s.unfinished, s.frozen = false, 0, false, false
 	s.app.end()
 	s.fs.forget()
 }

@@ -109,7 +109,7 @@ func (v *volume) followSync(n *node, old, now seen) {
 		// A Primary that works with the peer's disk attaches one that is of no use.
 		useless := old.disk == wire.Negotiating && old.pdsk == wire.UpToDate && !n.vols[v.nr].meta.flags.Has(metadata.Consistent)
 		damaged := v.history[n.i].wasInconsistent || n.vols[v.nr].disk.everFailed
-		v.lin[n.i].spent = v.lin[n.i].spent || v.w.except(inconsistentTarget, damaged && useless)
+		v.lin[n.i].spent = v.lin[n.i].spent || v.w.except(inconsistentTarget, v.lin[n.i].current && damaged && useless)
 		v.becameTarget(n, now.conn, was)
 	}
 	if now.conn == wire.WFBitMapS && old.disk == wire.Outdated && n.app != nil {

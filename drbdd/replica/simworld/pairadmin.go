@@ -95,6 +95,7 @@ func (p *Pair) settle(n *node) bool {
 			w.victim = 1
 		}
 		w.note("%s has to give its data up", w.nodes[w.victim])
+		w.nodes[1-w.victim].discard = false // The cluster may have moved the application since the last choice.
 		w.allowSplitBrain(clusterWithoutFencing, true)
 	}
 	if n.i != w.victim || n.discard && n.look().Net != nil {
