@@ -78,12 +78,12 @@ func (w *world) primary() *node {
 }
 
 // mayStillLoseDisk reports whether I/O that has hung since the faults can still cost a disk, which the operator must attach
-// again. The cause can be an eviction, or a detach command that waits for that I/O.
+// again. The cause can be an eviction, disk-timeout, or a detach command that waits for that I/O.
 func (w *world) mayStillLoseDisk() bool {
 	for _, n := range w.nodes {
 		_, evicts := n.core.(evictingCore)
 		for _, v := range n.vols {
-			if (evicts || len(n.cmds) > 0) && (len(v.disk.flying) > 0 || v.meta.fly != nil) {
+			if (evicts || w.p.disk.DiskTimeout > 0 || len(n.cmds) > 0) && (len(v.disk.flying) > 0 || v.meta.fly != nil) {
 				return true
 			}
 		}

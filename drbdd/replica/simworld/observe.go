@@ -241,6 +241,8 @@ func (v *volume) goesBack(n *node) {
 	}
 	if l.current = v.holdsAll(n.i, l.br); !l.current && v.w.except(splitBrainPolicy, v.w.p.policies() && v.w.p.net.RRConflict == replica.RRViolently) {
 		v.fork(n.i, "the policy has chosen the other disk this time", false)
+	} else if !l.current && v.w.except(dataGivenUp, v.w.stats.Renewals > 0 && v.lin[1-n.i].br == nil) {
+		v.fork(n.i, "the operator has recreated the metadata of the newer disk", false)
 	}
 }
 
