@@ -13,7 +13,9 @@ import (
 type Options struct {
 	Path     string
 	Deadtime time.Duration
-	Log      Logger // It is called from several goroutines.
+	// Keepalive is the longest time between two calls of Feed.
+	Keepalive time.Duration
+	Log       Logger // It is called from several goroutines.
 	// Relied says that the peers take over in the belief that a hung node has been reset (no_quorum stop).
 	Relied bool
 	// LoadSoftdog loads the kernel module. It must return within a second.
@@ -88,7 +90,8 @@ func (o Options) open() (main, backstop *writer) {
 			go backstop.run(nil)
 		}
 		d.configure(o.Deadtime)
-		if o.Relied {
+		if o.Relied && d != nil {
+			d.keepalive = o.Keepalive
 			d.Measure()
 		}
 		if wanted && d.identity == itco {
@@ -114,6 +117,9 @@ func (o Options) openSoftdog(mayStayArmed bool) *Device {
 		problem = "softdog has nowayout, and would reset this machine after heartbeat has stopped"
 	default:
 		d := Open(path, o.Deadtime, o.Log)
+		if d != nil {
+			d.keepalive = o.Keepalive
+		}
 		d.Measure()
 		return d
 	}

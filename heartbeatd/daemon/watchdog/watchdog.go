@@ -37,8 +37,9 @@ type Device struct {
 	fd   int
 	log  Logger
 
-	identity string // This is the name of the driver, or empty.
-	expiries int    // The machine resets after this many timeouts.
+	identity  string        // This is the name of the driver, or empty.
+	keepalive time.Duration // It is fed at least this often.
+	expiries  int           // The machine resets after this many timeouts.
 
 	// Timeouts in seconds. A driver may round or refuse a request, and 0 means that it does not report its timeout.
 	usual, granted int // what is requested in normal operation, and what the driver made of that
@@ -190,6 +191,9 @@ func (d *Device) PetWithin(within time.Duration) {
 	if within > 0 {
 		seconds = min(seconds, int(within/d.resetAfter(1)))
 	}
+	if within > 0 && d.identity == softdog && d.keepalive > 0 {
+		seconds = min(seconds, KillSafe(within, d.keepalive))
+	}
 	if seconds == 0 || within > 0 && within < d.Fixed() {
 		return // the last one runs out
 	}
@@ -215,6 +219,13 @@ func (d *Device) PetWithin(within time.Duration) {
 		return // The request has failed, or has taken long.
 	}
 	d.Pet()
+}
+
+// KillSafe returns a timeout that may run twice within that time, because Linux restarts the timer when a killed daemon's
+// descriptor is closed. It is always long enough for the next feed. Only softdog needs it: it takes any timeout, and a
+// kernel that can kill a process also runs its timer.
+func KillSafe(within, keepalive time.Duration) (seconds int) {
+	return int(max(within/2, keepalive+time.Second) / time.Second)
 }
 
 // sameDeadline allows for the time between the daemon's look at the clock and that of PetWithin.

@@ -56,7 +56,7 @@ func (w *Watchdog) Start() {
 	w.drills = statefile.Load[[]cluster.WatchdogDrill](w.Files, w.drillFile())
 	w.feeder = watchdog.Start(watchdog.Options{
 		Path: ha.Watchdog, Deadtime: watchdog.Deadtime(w.Conf), Log: w.Log, DeadlineFile: filepath.Join(w.RunDir, "watchdog-deadline"), LoadSoftdog: loadSoftdog,
-		Relied: w.Conf.Ext.Quorum.Policy == quorum.Stop || w.Quorum().Policy == quorum.Stop,
+		Keepalive: ha.Keepalive, Relied: w.Conf.Ext.Quorum.Policy == quorum.Stop || w.Quorum().Policy == quorum.Stop,
 	})
 }
 
