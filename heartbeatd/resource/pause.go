@@ -20,11 +20,11 @@ import (
 type pausePlan struct {
 	virtualIPs              []Resource
 	units, guests, projects []string
+	mirrored                []string // These directories are on a mirror.
 }
 
 // planPause fails if the group has a kind of resource that would stay active.
 func (r *Runner) planPause(ctx context.Context, g Group) (p pausePlan, err error) {
-	var mirrored []string // These directories are on a mirror.
 	for _, res := range g.Resources {
 		s := res.Spec()
 		hasSource := func(dir string) bool { return strings.HasPrefix(path.Clean(s.FS.Device)+"/", dir+"/") }
@@ -32,8 +32,8 @@ func (r *Runner) planPause(ctx context.Context, g Group) (p pausePlan, err error
 		case s.VIP.IP.IsValid():
 			p.virtualIPs = append(p.virtualIPs, res)
 		case s.Kind == catalog.Stateless, s.Kind == catalog.Mirror && !s.Has(catalog.Stacked):
-		case catalog.IsDRBDDevice(s.FS.Device), s.FS.IsBind() && slices.ContainsFunc(mirrored, hasSource):
-			mirrored = append(mirrored, path.Clean(s.FS.Dir))
+		case catalog.IsDRBDDevice(s.FS.Device), s.FS.IsBind() && slices.ContainsFunc(p.mirrored, hasSource):
+			p.mirrored = append(p.mirrored, path.Clean(s.FS.Dir))
 		case s.GuestDir() != "":
 			p.guests = append(p.guests, path.Base(s.GuestDir()))
 		case r.host.Cgroups == "", isCompose(res) && !r.host.Unified:

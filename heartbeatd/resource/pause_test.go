@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -232,5 +233,29 @@ func TestPauseOutlastsAThawBySystemd(t *testing.T) {
 	}
 	if testkit.Wait(300*time.Millisecond, "a late freeze", frozen) == nil {
 		t.Error("the resumed service was frozen")
+	}
+}
+
+// A script that starts a daemon through su leaves it in a login session, without a parent in the unit.
+func TestPauseFreezesSessionsThatUseTheMirror(t *testing.T) {
+	e := withFreezer(t)
+	e.write("mirror/data", "")
+	const uses, other = "user.slice/user-5.slice/session-c1.scope", "user.slice/user-5.slice/session-c2.scope"
+	for name, dir := range map[string]string{uses: e.dir + "/mirror", other: e.dir} {
+		cmd := exec.CommandContext(t.Context(), "sleep", "60")
+		cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Setsid: true}
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = cmd.Wait() })
+		e.cgroup(name, cmd.Process.Pid)
+	}
+	state := func(name string) string { return read(t, e.dir+"/cgroup/"+name+"/cgroup.freeze") }
+	resume, err := e.r.PauseGroup(t.Context(), group("node1", "Filesystem::/dev/drbd0::"+e.dir+"/mirror::ext4", "db"), GroupOptions{})
+	if err != nil || state(uses) != "1" || state(other) != "0" {
+		t.Errorf("the pause has left the sessions at %s and %s: %v", state(uses), state(other), err)
+	}
+	if err := resume(); err != nil || state(uses) != "0" {
+		t.Errorf("the session stays frozen: %v", err)
 	}
 }

@@ -37,7 +37,7 @@ func (r *Runner) freezerTargets(ctx context.Context, p pausePlan) (targets []fre
 		}
 		targets = append(targets, qemu...)
 	}
-	return targets, nil
+	return append(targets, r.host.SessionsUsing(p.mirrored)...), nil
 }
 
 func isUmbrella(u systemd.Unit) bool {
