@@ -171,8 +171,11 @@ func (RecordFailure) action() {}
 // with the peer's since, so the record has come back with a reverted state directory.
 func (a RecordFailure) Outdates(s *metadata.Superblock) bool {
 	obsolete := a.Counter != 0 && s.Confirmations.Own.Counter > a.Counter
-	return !obsolete && slices.Contains(a.UUIDs, s.UUIDs.Current&^1)
+	return !obsolete && (slices.Contains(a.UUIDs, s.UUIDs.Current&^1) || slices.Contains(a.UUIDs, everyGeneration))
 }
+
+// everyGeneration matches any current UUID in RecordFailure.UUIDs. No other entry has bit 0.
+const everyGeneration uint64 = 1
 
 // RecordConfirmation reports a counter that is on the disk. The shell keeps the last one outside the disk, so that an
 // attach notices a reverted disk without the peer. It may take its time, and does not answer.

@@ -307,7 +307,7 @@ func (v *volume) outdate(id uint64) {
 	}
 	if v.dsk.gone() {
 		v.data.OutdatedWhileDetached()
-		v.record.begin()
+		v.record.outdateDetached()
 	}
 	v.request(state.SetDisk(wire.Outdated), func(rc wire.Result) {
 		if rc == wire.InTransientState && v.st.Disk == wire.Negotiating {

@@ -112,6 +112,14 @@ func (f *failureRecord) follow(was wire.DiskState) {
 	}
 }
 
+// outdateDetached records an outdate command without a disk. A daemon that has never had the disk knows none of its UUIDs.
+func (f *failureRecord) outdateDetached() {
+	if !f.seen && !slices.Contains(f.claims, everyGeneration) {
+		f.claims, f.behind = append(slices.Clone(f.claims), everyGeneration), false
+	}
+	f.begin()
+}
+
 // begin records that the disk is behind, if its super block may say otherwise.
 func (f *failureRecord) begin() {
 	v, r := f.v, f.v.r

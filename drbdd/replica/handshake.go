@@ -175,7 +175,7 @@ func (v *volume) handshake(ps state.State, disk wire.DiskState, os state.State) 
 		SelfPrimary: os.Role == wire.Primary, PeerPrimary: ps.Role == wire.Primary, Attaches: attaches(os, ps),
 		Dialect: r.peer.dialect, Resolve: r.peer.resolve,
 		Disk: os.Disk, AttachDisk: b.attachDisk, PeerDisk: disk,
-		CommBits: v.peer.dirtyTold, Bits: b.meta.Bitmap().Count(),
+		CommBits: v.peer.dirtyTold, Bits: b.meta.Bitmap().Count(), AllBits: b.meta.Bitmap().Bits(),
 		AfterSB:    [3]wire.Policy{r.net.AfterSB0P, r.net.AfterSB1P, r.net.AfterSB2P},
 		AlwaysASBP: r.net.AlwaysASBP, RRConflict: gi.RRConflict(r.net.RRConflict),
 		DiscardMyData: v.discardMyData, DryRun: r.net.Tentative || r.peer.tentative,

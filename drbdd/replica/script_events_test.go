@@ -121,7 +121,9 @@ func (s *script) startNode(a *args, super *metadata.Superblock) {
 	s.replaceHost(config)
 	s.peerOptions(a)
 	s.postCommand("new-minor", replica.NewMinor{Exposed: a.number("exposed", 0)})
-	s.postCommand("attach", s.attach(a, super))
+	if !a.flag("diskless") {
+		s.postCommand("attach", s.attach(a, super))
+	}
 	s.settle()
 	s.postCommand("connect", replica.Connect{Options: s.netOptions(a)})
 	s.settle()

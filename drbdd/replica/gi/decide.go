@@ -171,12 +171,29 @@ func (h *handshake) byDisks(result int, disk wire.DiskState) int {
 	if r > 0 && h.in.PeerPrimary && (result < 0 || result == SplitBrain && !h.in.Attaches) && h.in.Self.Current&^1 != h.in.Peer.Current&^1 {
 		return result
 	}
+	if h.wouldLoseWrites(r) {
+		h.log(Alert, "The Outdated disk lacks writes that only the Inconsistent disk has. To give them up, run drbdadm connect --discard-my-data on %s, "+
+			"and drbdadm connect on the other. To keep them, copy that disk first, or run drbdadm primary --force on its node", pick(r > 0, "the peer", "this node"))
+		return result
+	}
 	h.log(Info, "Becoming sync %s due to disk states.", pick(r > 0, "source", "target"))
 	h.overruled = inconsistentDisk
 	if result == HardSplitBrain || abs(result) == 2 {
 		r *= 2
 	}
 	return r
+}
+
+// wouldLoseWrites reports whether an Outdated disk would overwrite one that has continued alone and then had an error. The
+// operator can give that disk up with --discard-my-data, or with invalidate, which marks all its blocks.
+func (h *handshake) wouldLoseWrites(direction int) bool {
+	in := &h.in
+	source, target, sourceDisk, dirty, discards := in.Self, peerSet(in.Peer), in.Disk, in.Peer.DirtyBits, in.Peer.Flags&discardFlag != 0
+	if direction < 0 {
+		source, target, sourceDisk, dirty, discards = target, source, in.PeerDisk, in.CommBits, in.DiscardMyData
+	}
+	continued := target.Bitmap != 0 && target.Bitmap&^1 == source.Current&^1
+	return sourceDisk == wire.Outdated && continued && !discards && dirty < in.AllBits
 }
 
 // splitBrain is steps 3 to 6. HardSplitBrain comes back if it stays.

@@ -26,6 +26,8 @@ type Input struct {
 	// CommBits is the number of dirty bits that was told to the peer with the own
 	// P_UUIDS, Bits the number now.
 	CommBits, Bits uint64
+	// AllBits is the size of the bitmap.
+	AllBits uint64
 
 	AfterSB       [3]wire.Policy // by number of primaries
 	AlwaysASBP    bool
