@@ -141,9 +141,14 @@ type ClientArrived struct{ Group int }
 // OutdateCopy marks the local disks of a disconnected DRBD resource as Outdated. Nothing waits for it.
 type OutdateCopy struct{ Resource string }
 
+// ConnectCopy lets a StandAlone DRBD resource look for its peer again. Nothing waits for it.
+type ConnectCopy struct{ Resource string }
+
+func (ConnectCopy) action()  {}
 func (WatchClients) action() {}
 func (ClientArrived) event() {}
 func (OutdateCopy) action()  {}
 
 func (o outlet) WatchClients(groups []int) { o.n.do(WatchClients{Groups: groups}) }
 func (o outlet) Outdate(resource string)   { o.n.do(OutdateCopy{Resource: resource}) }
+func (o outlet) Connect(resource string)   { o.n.do(ConnectCopy{Resource: resource}) }

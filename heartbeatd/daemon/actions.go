@@ -98,7 +98,9 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.WatchClients:
 			d.resources.Addresses.WatchClients(a.Groups)
 		case cluster.OutdateCopy:
-			d.loop.Go(func() { d.outdate(a.Resource) })
+			d.loop.Go(func() { d.drbdadm("outdate", a.Resource, "a promotion by hand would use old data") })
+		case cluster.ConnectCopy:
+			d.loop.Go(func() { d.drbdadm("connect", a.Resource, "the boot of the peer may wait for this node") })
 		case cluster.RecallStandby:
 			d.mirrors.RecallStandby(a.Resource)
 		case cluster.Announce:
@@ -141,10 +143,10 @@ func (d *Daemon) perform(actions []cluster.Action) {
 	}
 }
 
-// outdate runs outside of the loop. If it fails, the core's own record still keeps the cluster from promoting the copy.
-func (d *Daemon) outdate(resource string) {
-	if err := dopd.Outdate(d.loop.Context(), childEnv(d.conf, d.paths), d.launcher.Script, resource); err != nil {
-		d.log.Warnf("drbdadm outdate %s has failed, so a promotion by hand would use old data: %v", resource, err)
+// drbdadm runs outside of the loop. The core does not depend on its result.
+func (d *Daemon) drbdadm(command, resource, consequence string) {
+	if err := dopd.Drbdadm(d.loop.Context(), childEnv(d.conf, d.paths), d.launcher.Script, command, resource); err != nil {
+		d.log.Warnf("drbdadm %s %s has failed, so %s: %v", command, resource, consequence, err)
 	}
 }
 

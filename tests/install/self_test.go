@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/docs"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -257,6 +258,28 @@ func TestKept(t *testing.T) {
 		}
 		if out, err := exec.Command(logrotate, "--debug", "--state", conf+".state", conf).CombinedOutput(); err != nil {
 			t.Errorf("logrotate reads what was kept, too: %v\n%s", err, out)
+		}
+	}
+}
+
+func TestRemovedPagesAreUninstalled(t *testing.T) {
+	t.Parallel()
+	to := t.TempDir()
+	for _, name := range []string{"heartbeatd", "drbdd"} {
+		put(t, name, to)
+		dir := filepath.Join(to, "usr/share/doc", name)
+		stale, notes := filepath.Join(dir, docs.Removed[0]), filepath.Join(dir, "notes.md")
+		for _, file := range []string{stale, notes} {
+			if err := os.WriteFile(file, []byte("old\n"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		put(t, name, to)
+		if _, err := os.Stat(stale); err == nil {
+			t.Errorf("%s is still there", stale)
+		}
+		if _, err := os.Stat(notes); err != nil {
+			t.Errorf("the operator's own file is gone: %v", err)
 		}
 	}
 }

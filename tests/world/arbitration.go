@@ -116,6 +116,12 @@ func (h *heart) arbitrationAction(a cluster.Action) {
 				h.soon(func() { p.Outdate(h.m.i, func(int) {}) })
 			}
 		}
+	case cluster.ConnectCopy:
+		for g, p := range h.m.w.pairs {
+			if name(g) == a.Resource {
+				h.soon(func() { p.Connect(h.m.i) })
+			}
+		}
 	case cluster.ProbeFence:
 		h.askPower(a)
 	case cluster.PowerOn:
@@ -163,7 +169,7 @@ func (h *heart) feedWatchdog(within time.Duration) {
 	}
 	timeout := w.init.watchdog
 	if within > 0 {
-		timeout = min(timeout, within.Truncate(second))
+		timeout = min(timeout, within.Truncate(second), time.Duration(watchdog.KillSafe(within, w.base.Keepalive))*second)
 	}
 	h.watchdog++
 	fed := h.watchdog

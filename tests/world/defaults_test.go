@@ -160,3 +160,20 @@ func TestLoneWriterIsRememberedWithoutItsDisk(t *testing.T) {
 		})
 	}
 }
+
+// The boot script waits for a peer that a split brain has left StandAlone, and that may not take over.
+func TestClassicActiveNodeBootsDuringASplitBrain(t *testing.T) {
+	for seed := range uint64(4) {
+		c := Classic(seed + 1)
+		c.Serial = false
+		story(t, c, func(w *World, a, b *machine) {
+			w.inflict("isolate", b, 40*second)
+			w.expectOn(80*second, a)
+			if !w.pairs[0].Split() {
+				t.Error("there is no split brain")
+			}
+			a.reboot("its kernel is updated")
+			w.expectOn(60*second, a)
+		})
+	}
+}

@@ -138,7 +138,7 @@ func (m *machine) waitConnect(since time.Duration) {
 		if w.init != nil && s.Pdsk == wire.Outdated {
 			limit = w.init.outdatedWFC
 		}
-		if !s.Met && (limit == 0 || w.Now()-since < limit) {
+		if !s.Met && !p.SawSplit(m.i) && (limit == 0 || w.Now()-since < limit) {
 			waiting = true
 		}
 	}

@@ -77,7 +77,11 @@ func (h *heart) askDrbdd() (report cluster.Mirrors, wait time.Duration) {
 		view.Name = name(g)
 		answer.Resources = append(answer.Resources, control.Resource{View: view})
 	}
-	return h.reader.Answered(now, answer)
+	report, wait = h.reader.Answered(now, answer)
+	for g := range min(len(report.List), len(h.m.w.pairs)) { // drbdd's shell remembers that, and not its core.
+		report.List[g].SplitBrain = report.List[g].SplitBrain || h.m.w.pairs[g].SawSplit(h.m.i) && !report.List[g].Connected()
+	}
+	return report, wait
 }
 
 // clientServed is called when a client of group g has got an answer from this machine.

@@ -129,7 +129,7 @@ func (n *node) attach(nr int, then func(r replica.Reply)) {
 	}
 	w.checkAllMarked(w.vols[nr], "the log was applied on "+n.String())
 	v.attached, v.disk.attachedAt = true, w.Now()
-	forgotten := v.fencedIn != 0 && v.fencedIn != n.boot // only the memory of an earlier daemon knew of it
+	forgotten := v.fencedIn != 0 && v.fencedIn != n.boot && !n.hasStateDirectory() // only the memory of an earlier daemon knew of it
 	w.allowSplitBrain(outdateForgotten, forgotten && s.Super.Flags.Has(metadata.WasUpToDate) && s.Super.Flags.Has(metadata.PeerOutdated))
 	v.fencedIn = 0
 	o := w.p.disk

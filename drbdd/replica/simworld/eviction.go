@@ -22,6 +22,12 @@ func RunEviction(seed uint64, f Factory, verbose io.Writer) (Stats, error) {
 // evictingCore marks a core of RunEviction.
 type evictingCore struct{ Core }
 
+// hasStateDirectory reports whether the daemon records disk failures, as a real one always does.
+func (n *node) hasStateDirectory() bool {
+	_, records := n.core.(evictingCore)
+	return records || n.w.outside != nil && n.w.outside.s.WriteState != nil
+}
+
 // runHanging is RunStats with disks that often hang.
 func runHanging(seed uint64, f Factory, verbose io.Writer) (Stats, error) {
 	return newWorld(seed, f, verbose, (*world).hangDisksOften).result()

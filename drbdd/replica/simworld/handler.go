@@ -50,7 +50,7 @@ func (n *node) handler(a replica.RunHandler) {
 		return
 	case "split-brain":
 		w.stats.SplitBrains++
-		n.sawSplit = true
+		n.sawSplit, n.splitIn = true, n.boot
 	}
 	code := 0
 	if !w.calm && w.outside == nil && w.Chance(0.02) {

@@ -42,6 +42,7 @@ type node struct {
 	view     replica.View
 	viewGood bool
 	seen     []seen // volumes as they were looked at last
+	splitIn  int    // The last split brain was found in this run of the daemon.
 	sawSplit bool   // handler split-brain ran
 	ready    bool   // the start-up commands are through
 	net      replica.NetOptions

@@ -124,3 +124,17 @@ func (p *Pair) Stats() Stats { return p.w.stats }
 
 // Now is the time of the world.
 func (p *Pair) Now() time.Duration { return p.w.Now() }
+
+// SawSplit reports whether the running daemon of node i has found a split brain that was not resolved.
+func (p *Pair) SawSplit(i int) bool {
+	n := p.w.nodes[i]
+	return n.sawSplit && n.splitIn == n.boot
+}
+
+// Connect is drbdadm connect.
+func (p *Pair) Connect(i int) {
+	if n := p.w.nodes[i]; n.core != nil && n.ready && n.look().Net == nil {
+		n.connectCmd()
+		n.ready = false
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/control/options"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/status"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -150,7 +151,7 @@ func (t *tool) wait(c *call, w timeouts) error {
 			}
 			return true
 		}
-		return !done && !alone
+		return !done && !alone && (w.afterSB || !foundSplit(&r, vol))
 	})
 	if timer != nil {
 		timer.Stop()
@@ -180,6 +181,17 @@ func volumeView(r *control.Resource, vol int) *replica.VolumeView {
 		}
 	}
 	return &replica.VolumeView{}
+}
+
+// foundSplit reports a split brain that a handshake has shown. Only the node that first drops the connection is then sure
+// to become StandAlone.
+func foundSplit(r *control.Resource, vol int) bool {
+	for i, v := range r.View.Volumes {
+		if v.Vol == vol && i < len(r.Volumes) {
+			return v.Reverted == "" && status.IsSplit(v, r.Volumes[i].Split)
+		}
+	}
+	return false
 }
 
 // waited tells whether what is waited for is there, and whether it will not come

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -20,6 +21,10 @@ func TestWaits(t *testing.T) {
 		return out
 	}
 	helper := control.Answer{Helper: &control.Helper{Resource: "r0", Name: "x"}}
+	split := states(wire.WFConnection)
+	parted := &split[0].Resources[0]
+	parted.View.Volumes[0].HasDisk, parted.View.Volumes[0].UUIDs = true, metadata.UUIDs{Current: 0x20, Bitmap: 0x10}
+	parted.Volumes = []control.Volume{{Split: control.Split{Peer: &control.PeerSaid{UUIDs: wire.UUIDs{Current: 0x30, Bitmap: 0x10}}}}}
 	for _, c := range []struct {
 		name, line string
 		answers    []control.Answer
@@ -33,6 +38,7 @@ func TestWaits(t *testing.T) {
 		{"is given up", "wait-connect 0", states(wire.Disconnecting), result{}},
 		{"split brain, but wait", "wait-connect 0 --wait-after-sb", states(wire.StandAlone, wire.StandAlone, wire.WFConnection, wire.Connected), result{0, "", waitsAnyway}},
 		{"split brain, do not", "wait-connect 0 --wait-after-sb=no", states(wire.StandAlone), result{}},
+		{"the peer has dropped a split brain first", "0 wait-connect -t 2 -d 2 -o 2", split, result{}},
 		{"resync ends", "wait-sync 0", states(wire.WFConnection, wire.SyncTarget, wire.PausedSyncT, wire.Connected), result{}},
 		{"no resync follows", "0 wait-sync -t 1 -d 1 -o 1", states(wire.WFConnection, wire.Connected, wire.Connected), result{}},
 		{"resync follows the connection", "0 wait-sync -t 2 -d 2 -o 2", states(wire.WFConnection, wire.Connected, wire.Connected, wire.WFBitMapT), result{exit: 5}},

@@ -393,10 +393,10 @@ func (s *Server) command(limit time.Duration, args ...string) proc.Result {
 	return res
 }
 
-// Outdate runs "drbdadm outdate" as a Server would. It needs none to listen.
-func Outdate(ctx context.Context, env []string, start func(*exec.Cmd) error, resource string) error {
+// Drbdadm runs a command of drbdadm as a Server would. It needs none to listen.
+func Drbdadm(ctx context.Context, env []string, start func(*exec.Cmd) error, command, resource string) error {
 	const limit = time.Minute
-	return (&Server{ctx: ctx, o: Options{Env: env, Start: start}}).command(limit, "outdate", resource).Failure()
+	return (&Server{ctx: ctx, o: Options{Env: env, Start: start}}).command(limit, command, resource).Failure()
 }
 
 // maxOutput is how many bytes are kept of what a program prints.

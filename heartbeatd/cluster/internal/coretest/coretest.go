@@ -115,5 +115,6 @@ func (stub) AlertFenced(_, _ string)          {}
 func (stub) AlertNotFenced(_, _ string)       {}
 func (stub) Fenced(string)                    {}
 func (stub) ResumeStop()                      {}
+func (stub) Connect(string)                   {}
 func (stub) Outdate(string)                   {}
 func (stub) WatchClients([]int)               {}

@@ -88,7 +88,7 @@ This kind and the next four say why the local daemon gives no status.`,
 	},
 	{
 		Kind: "boot_waits_for_peer", Severity: Critical, Traits: OwnWords, Runbook: "both-nodes-were-down",
-		Next:   []Step{{Text: "Start the peer"}},
+		Next:   []Step{{Text: "Start the peer, or repair the replication link"}},
 		Manual: "heartbeat has not started, because the boot script of DRBD waits for the peer.",
 	},
 	{

@@ -31,6 +31,7 @@ type Policy interface {
 
 // Outlet is what this package can request of the node.
 type Outlet interface {
+	Connect(resource string)
 	Emergency(reason string)
 	MayContinue(node int)
 	Outdate(resource string)
@@ -45,6 +46,7 @@ type State struct {
 	Copies       *copies.Tracker      // nil without track_copies
 	Uses         *copies.Uses         // nil without a mirror, with "track_copies no", and where track_copies has a witness or a fence device
 	usesAt       [2]uint64            // The last copies.UseField had this generation and sequence number.
+	connectedAt  time.Time            // The last Outlet.Connect was at this time.
 	watched      []int                // The daemon looks for clients of these groups.
 	Reverted     bool                 // This incarnation has found that its state directory went back in time.
 	flaggedAt    time.Time            // Its last status with fieldGivesWay was sent at this time.

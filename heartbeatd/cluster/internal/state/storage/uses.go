@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
@@ -114,6 +115,7 @@ func (st *State) UseTimers() {
 	}
 	st.growUses()
 	st.judgeUses()
+	st.awaitBootingPeer()
 	var watched []int
 	for g := range st.groups.Here {
 		if st.groups.Here[g].State.Runs() && slices.ContainsFunc(st.used(st.policy.Together(g)...), (*copies.Used).AwaitsClients) {
@@ -123,6 +125,21 @@ func (st *State) UseTimers() {
 	if !slices.Equal(watched, st.watched) {
 		st.watched = watched
 		st.out.WatchClients(watched)
+	}
+}
+
+// awaitBootingPeer connects a stale copy that a split brain has left StandAlone. The boot script of the peer, which alone
+// may serve, waits until the mirror has met this node. That meeting discards nothing, and makes the copy StandAlone again.
+func (st *State) awaitBootingPeer() {
+	if st.roster.Other().Stays() || st.life.InMaintenance() || st.roster.Recent(st.connectedAt) {
+		return
+	}
+	for _, m := range st.Uses.Mirrors {
+		parted := func(v mirror.MirrorView) bool { return v.SplitBrain && v.Connection == "StandAlone" && !v.Primary }
+		if m.Stale && slices.ContainsFunc(st.Mirrors.OfResource(m.Name), parted) {
+			st.connectedAt = st.clock.Now
+			st.out.Connect(m.Name)
+		}
 	}
 }
 
