@@ -48,10 +48,15 @@ func (d *Disk) probe(opt Options) error {
 	return nil
 }
 
-// fileAlign is the alignment that direct I/O on the file wants; statx tells it since Linux 6.1.
+// fileAlign is the alignment that direct I/O on the file wants; statx tells it since Linux 6.1. For a file that has ever
+// been copied with a reflink, XFS asks for whole blocks in writes, although smaller ones work. That must not become the
+// sector size of the mirror, so the alignment of reads counts if the kernel gives it.
 func fileAlign(fd int) int {
 	var st unix.Statx_t
-	err := unix.Statx(fd, "", unix.AT_EMPTY_PATH, unix.STATX_DIOALIGN, &st)
+	err := unix.Statx(fd, "", unix.AT_EMPTY_PATH, unix.STATX_DIOALIGN|unix.STATX_DIO_READ_ALIGN, &st)
+	if st.Mask&unix.STATX_DIO_READ_ALIGN != 0 && st.Dio_read_offset_align > 0 {
+		st.Dio_offset_align = st.Dio_read_offset_align
+	}
 	if err == nil && st.Mask&unix.STATX_DIOALIGN != 0 && st.Dio_offset_align > 512 {
 		return int(st.Dio_offset_align)
 	}
