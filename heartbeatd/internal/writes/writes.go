@@ -160,6 +160,9 @@ func (o *observation) judge(v *view, f openFile, database bool) {
 	name := cmp.Or(o.storage.hostPath(m, f.name), f.name)
 	found := File{Path: name, Dir: dirOf(name), Certain: database && f.randomAccess, InImage: o.storage.isLayer(m)}
 	scratch := isScratch(f.name) || isScratch(name)
+	if found.Certain { // A database may keep a log that it needs in a directory for logs.
+		scratch = isScratch(path.Base(name))
+	}
 	for _, h := range o.homes {
 		dir := cmp.Or(h.host, h.seen)
 		if rest, inside := strings.CutPrefix(name, dir+"/"); inside {
