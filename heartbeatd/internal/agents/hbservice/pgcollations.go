@@ -19,13 +19,18 @@ import (
 // This file asks PostgreSQL which libraries sort its text, and which of their versions it has recorded.
 
 // These queries return "PROVIDER|RECORDED|ACTUAL|DATABASE". The columns of an index are in pg_attribute too. Only
-// PostgreSQL 15 and later record a version for a database's default. A default that needs no library has no provider.
+// PostgreSQL 15 and later record a version for a database's default. A default that needs no library has no provider, and
+// the C.UTF-8 of libc has the provider u.
 const (
-	sortsBytes       = `'^(C|POSIX|C[.].*)$'`
-	columnCollations = `SELECT concat(collprovider, '|', collversion, '|', pg_collation_actual_version(oid), '|', current_database()) FROM pg_collation ` +
-		`WHERE oid IN (SELECT attcollation FROM pg_attribute) AND (collprovider = 'i' OR collprovider = 'c' AND collcollate !~* ` + sortsBytes + `)`
-	defaultsOf14 = `SELECT concat(CASE WHEN datcollate !~* ` + sortsBytes + ` THEN 'c' END, '|||', datname)` + usableDatabases
-	defaultsOf15 = `SELECT concat(CASE WHEN pg_database_collation_actual_version(oid) IS NOT NULL THEN datlocprovider END, '|', datcollversion, '|', ` +
+	sortsBytes       = `'^(C|POSIX)$'`
+	sortsCodePoints  = `'^C[.]'`
+	usedCollations   = `SELECT attcollation FROM pg_attribute UNION SELECT unnest(partcollation::oid[]) FROM pg_partitioned_table UNION SELECT rngcollation FROM pg_range`
+	columnCollations = `SELECT concat(CASE WHEN collprovider = 'c' AND collcollate ~* ` + sortsCodePoints + ` THEN 'u' ELSE collprovider::text END, '|', collversion, '|', ` +
+		`pg_collation_actual_version(oid), '|', current_database()) FROM pg_collation ` +
+		`WHERE oid IN (` + usedCollations + `) AND (collprovider = 'i' OR collprovider = 'c' AND collcollate !~* ` + sortsBytes + `)`
+	defaultsOf14 = `SELECT concat(CASE WHEN datcollate ~* ` + sortsCodePoints + ` THEN 'u' WHEN datcollate !~* ` + sortsBytes + ` THEN 'c' END, '|||', datname)` + usableDatabases
+	defaultsOf15 = `SELECT concat(CASE WHEN pg_database_collation_actual_version(oid) IS NOT NULL THEN datlocprovider::text ` +
+		`WHEN datlocprovider = 'c' AND datcollate ~* ` + sortsCodePoints + ` THEN 'u' END, '|', datcollversion, '|', ` +
 		`pg_database_collation_actual_version(oid), '|', datname)` + usableDatabases
 )
 
@@ -75,7 +80,7 @@ func Databases(ctx context.Context, host *audit.Host, runDir string, words []str
 
 // addCollations assumes both libraries for a database that it cannot ask.
 func addCollations(d *proof.Databases, major string, installed []services.Version, ask func(database, query string) ([]string, error)) {
-	libraries, query := map[string]string{"c": services.Glibc, "i": services.ICUOf(major)}, defaultsOf15
+	libraries, query := map[string]string{"c": services.Glibc, "u": services.CUTF8, "i": services.ICUOf(major)}, defaultsOf15
 	if number, _ := strconv.Atoi(major); number < 15 {
 		query = defaultsOf14
 	}

@@ -104,7 +104,7 @@ func versionsOf(ctx context.Context, row *services.Service, program string) ([]s
 		return list, nil
 	}
 	if printed, err := proc.Output(ctx, limit, "getconf", "GNU_LIBC_VERSION"); err == nil { // Another C library has no version.
-		list = append(list, services.Version{Name: services.Glibc, Number: strings.TrimSpace(strings.TrimPrefix(printed, services.Glibc))})
+		list = append(list, services.OfGlibc(strings.TrimSpace(strings.TrimPrefix(printed, services.Glibc)))...)
 	}
 	code, err := os.ReadFile(filepath.Clean(program))
 	if m := icuLibrary.FindSubmatch(code); m != nil {

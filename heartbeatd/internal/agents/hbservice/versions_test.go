@@ -31,7 +31,7 @@ func TestInstalledVersions(t *testing.T) {
 	install("usr/bin/redis-server", "Redis server v=7.0.15 sha=00000000:0 malloc=jemalloc-5.3.0")
 	words := []string{"postgresql@15-main", "mariadb", "redis-server", "valkey"}
 	first := Installed(t.Context(), root, words, Installation{})
-	if got := fmt.Sprint(first.Versions); got != "[postgres 15 glibc 2.41 ICU 72 postgres 17 ICU 76 mariadbd 10.11 redis-server 7.0]" || first.Error != "" {
+	if got := fmt.Sprint(first.Versions); got != "[postgres 15 glibc 2.41 C.UTF-8 2.35 ICU 72 postgres 17 ICU 76 mariadbd 10.11 redis-server 7.0]" || first.Error != "" {
 		t.Errorf("found %s, with the error %q", got, first.Error)
 	}
 	_ = os.Remove(root + "/runs")
@@ -109,5 +109,19 @@ func TestClustersAfterAnUpgradeOfTheData(t *testing.T) {
 	old, upgraded := root+"/data/15/main", root+"/data/17/main"
 	if newerData(old, []string{old}) != upgraded || newerData(upgraded, []string{upgraded}) != "" || newerData(old, []string{old, upgraded}) != "" {
 		t.Error("only unused data of a later version is a problem")
+	}
+}
+
+func TestCUTF8DiffersOnlyBeforeGlibc235(t *testing.T) {
+	locale := func(glibc string) services.Version { return services.OfGlibc(glibc)[1] }
+	if locale("2.31") == locale("2.36") || locale("2.36") != locale("2.41") {
+		t.Errorf("Debian 11, 12 and 13 have %v, %v and %v", locale("2.31"), locale("2.36"), locale("2.41"))
+	}
+	var d proof.Databases
+	addCollations(&d, "15", append(services.OfGlibc("2.31"), services.Version{Name: "postgres", Number: "15"}), func(_, _ string) ([]string, error) {
+		return []string{"u|||shop"}, nil
+	})
+	if got := fmt.Sprint(d.Needs); got != "[C.UTF-8 2.31 postgres 15]" {
+		t.Errorf("a database with C.UTF-8 needs %s", got)
 	}
 }

@@ -166,7 +166,7 @@ func (t *Tracker) repeat(g int, aspects ...Aspect) {
 	}
 }
 
-var versionField = regexp.MustCompile(`^s([\w/-]{1,20})=([0-9.]{1,10})$`)
+var versionField = regexp.MustCompile(`^s([\w./-]{1,20})=([0-9.]{1,10})$`)
 
 func parseNeeds(fields []string) (needs []services.Version) {
 	for _, field := range fields {
