@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/mounts"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -43,6 +44,11 @@ func (a *audit) checkBackingFile(m mirror, disk string) {
 	warn := func(why, remedy string) {
 		a.add(config.Warn, m.by.Pos, remedy, "%s on %s %s, so the DRBD resource %s loses its disk when that file system is full", file, a.Name, why, m.Name)
 	}
+	table, _ := mounts.Read(mounts.Self)
+	if on := mounts.Holding(table, a.Root+a.resolve(file).path); on != nil && lacksBarriers(on.VFSOptions) {
+		a.add(config.Warn, m.by.Pos, "mount that file system without nobarrier and barrier=0",
+			"%s on %s is on a file system without barriers, so a power cut can lose what the DRBD resource %s has acknowledged", file, a.Name, m.Name)
+	}
 	const zfs = 0x2fc12fc1
 	switch holes := st.Size - st.Blocks*512; {
 	case slices.Contains([]uint32{unix.BTRFS_SUPER_MAGIC, unix.BCACHEFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC, zfs}, uint32(fs.Type)): //nolint:gosec // The magic numbers have 32 bits.
@@ -52,6 +58,11 @@ func (a *audit) checkBackingFile(m mirror, disk string) {
 	case sharesBlocks(a.Root + file):
 		warn("shares blocks with a copy", "delete that copy; cp makes such a reflink by default")
 	}
+}
+
+// lacksBarriers reports whether mount options keep fsync from flushing the disk's cache.
+func lacksBarriers(options string) bool {
+	return slices.ContainsFunc(strings.Split(options, ","), func(option string) bool { return option == "nobarrier" || option == "barrier=0" })
 }
 
 func (a *audit) namesLosetup(pattern string) bool {

@@ -36,6 +36,10 @@ func (a *audit) damage(f *filesystem) string {
 }
 
 func (a *audit) checkDamage(f *filesystem) {
+	if lacksBarriers(f.Spec().FS.Options) {
+		a.add(config.Warn, f.Pos, "remove nobarrier and barrier=0 from its options",
+			"the file system %s has no barriers, so a power cut can damage it, and lose what its services have synced", f.dir)
+	}
 	if what := a.damage(f); what != "" && !slices.Contains(a.excluded(), "fsck:"+f.dir) {
 		a.add(config.Warn, f.Pos, repairAdvice, "the file system %s is damaged, as seen on %s: %s", f.dir, a.Name, what)
 	}

@@ -212,6 +212,7 @@ file_place() {
 		[ ! -e "$1" ] || [ -f "$1" ] || echo "is not a regular file"
 		[ -w "$at" ] || echo "cannot be written"
 		findmnt -fn -d backward -o SOURCE -T "$at" | grep -q '^/dev/drbd' && echo "is on a mirror"
+		findmnt -fn -d backward -o OPTIONS -T "$at" | grep -Eq '(^|,)(nobarrier|barrier=0)(,|$)' && echo "is on a file system without barriers, which passes no flush to its disk"
 		[ -f "$1" ] && filefrag -v "$1" 2>/dev/null | grep -q '^ *[0-9]*:.*shared' && echo "shares blocks with a copy, so overwriting it needs space"
 		findmnt --fstab -rn -o TARGET | while read -r dir; do
 			case $1 in "$dir"/*) mountpoint -q "$dir" || echo "is below $dir, which is not mounted" ;; esac
