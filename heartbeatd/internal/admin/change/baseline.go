@@ -210,6 +210,13 @@ func (c *Change) changedOnPeer() error {
 			continue
 		}
 		for _, d := range p.Differences {
+			if !slices.Contains(c.servicePaths(), d.Path) && d.Theirs != nil && (d.Ours == nil || slices.Contains(p.Newer, d.Path)) { // It has only just been listed.
+				what := "is newer"
+				if d.Ours == nil {
+					what = "exists only"
+				}
+				return c.refuseOverwrite(d.Path, what, n.name)
+			}
 			isNew := d.Theirs == nil && c.saving.baseline.Digests[manifest.Printable(d.Path)] == ""
 			if isNew || unchanged(d.Path, d.Theirs) || !slices.Contains(c.servicePaths(), d.Path) {
 				continue
@@ -221,11 +228,15 @@ func (c *Change) changedOnPeer() error {
 			if d.Theirs == nil {
 				what = "was removed"
 			}
-			return fmt.Errorf(`%s %s on %s, so nothing was changed; run "hb apply" there, or "hb apply --overwrite" to keep the version of %s`,
-				manifest.Printable(d.Path), what, n.name, c.s.Local)
+			return c.refuseOverwrite(d.Path, what, n.name)
 		}
 	}
 	return nil
+}
+
+func (c *Change) refuseOverwrite(name, what, peer string) error {
+	return fmt.Errorf(`%s %s on %s, so nothing was changed; run "hb apply" there, or "hb apply --overwrite" to keep the version of %s`,
+		manifest.Printable(name), what, peer, c.s.Local)
 }
 
 // editedServices returns the files that have an edit, and the versions that they had before.

@@ -135,6 +135,11 @@ func Undo(ctx context.Context, s *run.Session) error {
 	c.Undoes = undoes
 	if r := v.history.find(undoes); r != nil {
 		c.ServiceFiles, c.ServiceDirs = r.ServiceFiles, r.ServiceDirs
+		for _, n := range c.nodes {
+			for _, name := range r.savedAlone(n.name) {
+				c.save(n.name, name)
+			}
+		}
 	} else {
 		c.ServiceFiles, c.saving.wanted = paths, previous
 	}

@@ -189,9 +189,28 @@ func (c *Change) undoServices(ctx context.Context) (first error) {
 		id, name = c.ID, wantedArchive
 	}
 	for _, n := range c.nodes {
-		first = cmp.Or(first, c.putBack(ctx, n, c.servicePaths(), id, name))
+		if paths := c.servicePaths(); len(paths) > 0 {
+			first = cmp.Or(first, c.putBack(ctx, n, paths, id, name))
+		}
+		if paths := c.savedAlone(n.name); len(paths) > 0 {
+			first = cmp.Or(first, c.putBack(ctx, n, paths, c.Undoes, "old/"+n.name+".tar"))
+		}
 	}
 	return first
+}
+
+// savedAlone returns the paths of which a node had a version of its own, because they had only just been listed.
+func (r *record) savedAlone(node string) []string {
+	return slices.DeleteFunc(slices.Clone(r.Saved[node]), func(name string) bool { return slices.Contains(r.servicePaths(), name) })
+}
+
+// undonePaths returns all that undoServices changes.
+func (c *Change) undonePaths() []string {
+	paths := c.servicePaths()
+	for _, n := range c.nodes {
+		paths = append(paths, c.savedAlone(n.name)...)
+	}
+	return paths
 }
 
 // restoreServices returns the first steps of a rollback.

@@ -112,7 +112,7 @@ func (c *Change) Steps() []run.Step {
 			steps = append(steps, run.Step{Text: "Copy the files of the services to " + n.name + ".", Run: func(ctx context.Context) error { return c.copyServices(ctx, n) }})
 		}
 	}
-	if paths := c.servicePaths(); c.Undoes != "" && len(paths) > 0 {
+	if paths := c.undonePaths(); c.Undoes != "" && len(paths) > 0 {
 		steps = append(steps, run.Step{Text: "Take back the changes of " + wording.OneLine(List(paths)) + ".", Run: c.undoServices})
 	}
 	for _, t := range c.tests {

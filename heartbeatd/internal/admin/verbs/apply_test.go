@@ -670,3 +670,19 @@ func TestApplyTakesBackWhatTheStandbyCouldNotStart(t *testing.T) {
 		hb(t, w, "a", "apply --force -y")
 	})
 }
+
+func TestANewSameLineDestroysNothingForGood(t *testing.T) {
+	for _, c := range []struct{ file, refusal string }{{"/etc/app/main", "is newer on b"}, {"/etc/app/passwd", "exists only on b"}} {
+		inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+			w.Nodes["a"].Files["/etc/app/main"], w.Nodes["b"].Files["/etc/app/main"] = "default\n", "default\n"
+			w.Nodes["b"].Files[c.file], w.Nodes["b"].Touched = "real\n", []string{"/etc/app/main"}
+			before := w.State()
+			rewrite(w, "a", haextCF, "", "same /etc/app\n")
+			refused(t, w, "a", "apply -y", c.file+" "+c.refusal)
+			hb(t, w, "a", "apply --overwrite -y")
+			wantText(t, w, "b", c.file, "real", false)
+			hb(t, w, "a", "undo -y")
+			wantState(t, w.State(), before)
+		})
+	}
+}
