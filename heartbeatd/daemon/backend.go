@@ -67,6 +67,9 @@ func (b backend) Param(name string) (string, bool) {
 	if group, ok := strings.CutPrefix(name, overview.ActiveParam); ok {
 		return string(overview.ActiveHere(b.d.askView(b.d.loop.Context()), group)), true
 	}
+	if group, ok := strings.CutPrefix(name, overview.MountsParam); ok {
+		return overview.MountsOf(b.d.askView(b.d.loop.Context()), group), true
+	}
 	return b.d.conf.HA.Param(name)
 }
 

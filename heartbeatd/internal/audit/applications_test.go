@@ -70,7 +70,8 @@ func TestCronJobsThatUseTheMirror(t *testing.T) {
 		{"daily", onMirror, tree{"/etc/cron.daily/job": "#!/bin/sh\n# hb active wiki\nrm /srv/wiki/x"}, nil, nil, named},
 		{"other paths", onMirror, tree{table: "#" + always + "/srv/job\n" + always + "curl http://host/srv/x >/srv2/log"}, nil, nil, nil},
 		{"own test", onMirror, tree{table: always + "mountpoint -q /srv && /srv/job"}, nil, nil, nil},
-		{"not compared", onMirror, tree{table: always + "hb active wiki && /srv/job"}, nil, nil, []string{"WARN same " + table}},
+		{"not compared", onMirror, tree{table: always + "hb active wiki -- /srv/job"}, nil, nil, []string{"WARN same " + table}},
+		{"bare test", onMirror, tree{"/var/spool/cron/crontabs/www": "@daily hb active wiki && /srv/job"}, nil, nil, []string{"WARN only tests"}},
 	})
 }
 

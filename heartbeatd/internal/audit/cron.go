@@ -16,6 +16,7 @@ var (
 	cronTables  = []string{"/etc/crontab", "/etc/cron.d/*", "/var/spool/cron/crontabs/*", "/var/spool/cron/*"}
 	cronIgnores = regexp.MustCompile(`(~|\.(dpkg-\w+|rpm\w+|bak|disabled))$`)
 	asksCluster = regexp.MustCompile(`(?m)^[^#\n]*\bhb\s+active\s`)
+	onlyTests   = regexp.MustCompile(`(?m)^[^#\n]*\bhb\s+active\s+[^\s&|;]+\s*(\d?>+\s*\S+\s*)*(&&|\|\||;|$)`)
 	// ownTest matches the other ways in which a job keeps off the standby, or leaves its work to a timer.
 	ownTest    = regexp.MustCompile(`(?m)^[^#\n]*(\b(mountpoint|findmnt|cl_status|drbdadm)\s|/run/systemd/system\b)`)
 	assignment = regexp.MustCompile(`^\s*(\w+)\s*=\s*(.*)`)
@@ -91,12 +92,16 @@ func (a cronTable) checkJob(pos config.Pos, command string) {
 	text := strings.Join(texts, "\n")
 	switch name, f := a.firstMirrored(text); {
 	case asksCluster.MatchString(text):
+		if f != nil && onlyTests.MatchString(text) {
+			a.add(config.Warn, pos, fmt.Sprintf(`write "hb active %s -- COMMAND", which ends the job with its group`, a.groups[f.group].Label()),
+				"the cron job in %s only tests where its group runs, so after a switchover it can continue, and write below the mount on %s", pos.File, f.dir)
+		}
 		if !a.isListed(pos.File) && within(pos.File, "/etc") {
 			a.add(config.Warn, pos, addLine(config.SameLine(pos.File)), "this cron job on %s is neither copied nor compared, so it may not run after a failover", a.Name)
 		}
 	case f != nil && !ownTest.MatchString(text):
 		a.add(a.gapLevel(service{entry: f.entry}), pos,
-			fmt.Sprintf(`begin its command with "hb active %s &&", and install the job on all nodes; or put a timer into the group`, a.groups[f.group].Label()),
+			fmt.Sprintf(`begin its command with "hb active %s --", and install the job on all nodes; or put a timer into the group`, a.groups[f.group].Label()),
 			"the cron job in %s uses %s, which is on the mirror, but it also starts while %s is the standby", pos.File, name, a.Name)
 	}
 }

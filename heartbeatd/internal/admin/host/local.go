@@ -64,14 +64,20 @@ func (l *local) Lock(ctx context.Context, title string) (release func(), holder 
 }
 
 func (l *local) Active(_ context.Context, group string) (overview.Activity, error) {
+	answer, err := param(overview.ActiveParam + group)
+	return overview.Activity(answer), err
+}
+
+// param asks the local daemon. Any user can call it.
+func param(name string) (string, error) {
 	c, err := clientapi.Dial(os.Getenv("HA_REGISTER"), "", time.Now().Add(2*time.Second))
 	if err != nil {
 		return "", err
 	}
 	defer func() { _ = c.Close() }()
-	answer, known, err := c.Param(overview.ActiveParam + group)
+	answer, known, err := c.Param(name)
 	if err == nil && !known {
 		err = errors.New("the running daemon does not know this request")
 	}
-	return overview.Activity(answer), err
+	return answer, err
 }

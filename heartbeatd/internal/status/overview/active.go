@@ -1,13 +1,31 @@
 package overview
 
 import (
+	"path"
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // ActiveParam, followed by a group, is the parameter of the client API whose value is an Activity.
 const ActiveParam = "hbd_active:"
+
+// MountsParam, followed by a group, is the parameter whose value has the group's mount points between tabs.
+const MountsParam = "hbd_mounts:"
+
+// MountsOf returns that value.
+func MountsOf(v cluster.View, group string) string {
+	points := "\t" // The client API takes an empty value for a missing one.
+	if i, err := FindGroup(v.Groups, group); err == nil {
+		for _, word := range v.Groups[i].Resources {
+			if dir := catalog.DescribeWord(word).FS.Dir; path.IsAbs(dir) {
+				points += dir + "\t"
+			}
+		}
+	}
+	return points
+}
 
 // Activity says whether a job of a group may begin on a node.
 type Activity string
