@@ -49,6 +49,8 @@ type Ext struct {
 	Proofs        bool     // proofs yes
 	ProofsExclude []string // These are the words of proofs_exclude, in their canonical spelling.
 
+	SyncWrites []SyncDir
+
 	AtNode []Word // The clients reach the groups of these resources at the active node's own address.
 
 	Quorum QuorumLines
@@ -106,6 +108,7 @@ var ExtDirectives = []Directive{
 	{Name: "monitor", Whole: true, Syntax: "RESOURCE|all [OPTION=VALUE...] [CHECK]", Doc: "check a resource regularly, restart it when it fails, and fail its group over if that does not help"},
 	{Name: "proofs", Once: true, Syntax: "no|yes", Default: "no", Doc: "OK needs recent proof that clients reach each group, that it can store data, and that a failover would work"},
 	{Name: "proofs_exclude", Whole: true, Syntax: "PORT|ADDRESS[:PORT]|PATH|WORD...", Doc: "leave these out of the proofs"},
+	{Name: SyncWrites, Whole: true, Syntax: "yes|no DIRECTORY", Doc: "make the writes in a directory on a mirror synchronous, for a service that answers before it syncs"},
 	{Name: AtNode, Whole: true, Syntax: "RESOURCE...", Doc: "the groups of these resources have no virtual IP, so the proofs use the active node's own address"},
 	{Name: "runs_everywhere", Whole: true, Syntax: "RESOURCE...", Doc: "these resources may also run on a node that does not own their group"},
 	{Name: "alert", Whole: true, Syntax: "ADDRESS|/PROGRAM [ARGUMENT...]", Doc: "notify operators of changes in the cluster, by mail or through a program"},
@@ -171,6 +174,7 @@ var extLines = map[string]func(e *Ext, word, rest token, at func(token) Pos) (ar
 		e.Monitors = append(e.Monitors, *m)
 		return m.words(), fs
 	},
+	SyncWrites:        parseSyncWrites,
 	"metrics":         parseMetrics,
 	"proofs_exclude":  parseProofsExclude,
 	"runs_everywhere": resourceList("runs_everywhere", func(e *Ext) *[]Word { return &e.RunsEverywhere }),

@@ -18,7 +18,7 @@ var volatile = []string{"/proc", "/sys", "/dev", "/run", "/var/run"}
 
 // hasPaths reports whether a directive of haext.cf takes paths, in which quotes protect spaces and a #.
 func hasPaths(directive string) bool {
-	return strings.EqualFold(directive, "same") || strings.EqualFold(directive, "per_node") || strings.EqualFold(directive, "proofs_exclude")
+	return slices.Contains([]string{"same", "per_node", "proofs_exclude", SyncWrites}, strings.ToLower(directive))
 }
 
 func parseSame(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings) {

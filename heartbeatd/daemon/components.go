@@ -114,7 +114,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 func (d *Daemon) startScripts() error {
 	env, ext := append(childEnv(d.conf, d.paths), "HA_NOARCHBIN="+d.commandsDir()), extOf(d.conf)
 	o := resource.Options{
-		HaDir: d.paths.Conf, Node: d.conf.HA.Node, Env: env, FrozenDir: d.paths.frozen(),
+		HaDir: d.paths.Conf, Node: d.conf.HA.Node, Env: slices.Concat(env, d.conf.DirSyncEnv()), FrozenDir: d.paths.frozen(),
 		Log: d.logScript, Debug: d.secrets.Writer(scriptOutput(d.conf.HA.Log.DebugFile)),
 		StartTimeout: ext.StartTimeout, StopTimeout: ext.StopTimeout, FenceTimeout: ext.StonithTime,
 		Emergency: d.emergency.Act, Start: d.launcher.Script, BeforeRelease: d.links.CloseConnections,

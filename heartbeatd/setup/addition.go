@@ -28,7 +28,7 @@ func (a *Answers) Addition(conf *config.Config) []File {
 		after.Mirrors = append(slices.Clone(before.Mirrors), a.Slot.Resource())
 	}
 	if !before.NeedsOperator() {
-		after.NoFreeze = a.NoFreeze
+		after.NoFreeze = a.OlderPeer
 	}
 	difference := design.Diff(before, after)
 	var ha text

@@ -38,27 +38,28 @@ type Device struct {
 
 // Answers are what must be known.
 type Answers struct {
-	Nodes    []Node // the first one serves when all is well
-	Address  string // of the service: IP/MASK, or IP/MASK/NIC
-	Services []string
-	Disk     string // the same name on both nodes; "": none
-	Size     int64  // Disk is created as a file of this size.
-	Mount    string
-	Binds    []string // the data directories, if there are several
-	Local    []string // data directories that stay on each node's own disk
-	Name     string   // of the first group; "": after its service
-	FSType   string   // "": ext4
-	Sync     bool     // The mirror is mounted with the option sync.
-	Slot     storage.Slot
-	Devices  []Device
-	Witness  string
-	Groups   []string // further lines of haresources
-	Lines    []Line
-	Slow     bool // --timings=slow
-	Fast     bool // --timings=fast
-	NoFreeze bool // A node runs 0.6.0; see design.Cluster.NoFreeze.
-	Virtual  bool // The nodes are virtual machines.
-	Pausable bool // All groups have a mirror and can be paused, so a short stop time is enough.
+	Nodes     []Node // the first one serves when all is well
+	Address   string // of the service: IP/MASK, or IP/MASK/NIC
+	Services  []string
+	Disk      string // the same name on both nodes; "": none
+	Size      int64  // Disk is created as a file of this size.
+	Mount     string
+	Binds     []string // the data directories, if there are several
+	Local     []string // data directories that stay on each node's own disk
+	Name      string   // of the first group; "": after its service
+	FSType    string   // "": ext4
+	Async     bool     // The operator declines sync_writes.
+	Sync      bool     // The mirror is mounted with the option sync.
+	Slot      storage.Slot
+	Devices   []Device
+	Witness   string
+	Groups    []string // further lines of haresources
+	Lines     []Line
+	Slow      bool // --timings=slow
+	Fast      bool // --timings=fast
+	OlderPeer bool // A node runs 0.6.0, which refuses sync_writes, and no_quorum freeze without a witness.
+	Virtual   bool // The nodes are virtual machines.
+	Pausable  bool // All groups have a mirror and can be paused, so a short stop time is enough.
 
 	Gateway   netip.Addr // the ping node; not valid: none
 	NoGateway bool       // the operator wants none, so none is detected
@@ -453,6 +454,8 @@ func (a *Answers) Check() error {
 		return errors.New("a single node uses no fence device, witness or gateway; name the second node too, or add them later with hb node add and hb witness")
 	case a.Disk == "" && (a.Sync || a.FSType != ""):
 		return errors.New("--sync and --fstype apply to a mirror; name its disk with --disk")
+	case a.Async && (a.Sync || a.Disk == ""):
+		return errors.New("--async applies to a mirror that does not have --sync; omit it")
 	case a.Size > 0 && strings.HasPrefix(a.Disk, "/dev/"):
 		return errors.New("--size is for a mirror in a file; omit it, or omit the disk")
 	case a.Disk != "" && needs.Within(a.Disk, append(slices.Clone(a.Binds), a.Mount)...):

@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
@@ -230,6 +231,22 @@ func (a *Answers) serviceLines(t *text, listed []string) {
 	if len(a.Local) > 0 {
 		t.explained(config.ExcludeLine(a.Local...), "this data stays on each node's own disk")
 	}
+	for _, line := range a.syncDirs() {
+		t.explained(config.SyncWrites+" "+line.Value(), line.Reason())
+	}
+}
+
+// syncDirs returns the lines sync_writes for the first group, except those that --set has.
+func (a *Answers) syncDirs() []config.SyncDir {
+	var specs []catalog.Spec
+	for _, word := range a.resources() {
+		specs = append(specs, catalog.DescribeWord(word))
+	}
+	lines := slices.DeleteFunc(config.WantedSyncDirs(specs), func(l config.SyncDir) bool { return a.OlderPeer || a.sets(config.SyncWrites, l.Dir) })
+	for i := range lines {
+		lines[i].Sync = lines[i].Sync && !a.Async
+	}
+	return lines
 }
 
 // Undeliverable returns the mail addresses that are left out, because this machine cannot send mail.

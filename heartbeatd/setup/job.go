@@ -34,6 +34,11 @@ func (a *Answers) Job() *storage.Job {
 			j.Services = append(j.Services, storage.Service{Word: word, OnMirror: a.Disk != "" && i < len(a.Services)})
 		}
 	}
+	for _, line := range a.syncDirs() {
+		if line.Sync {
+			j.Synced = append(j.Synced, line.Dir)
+		}
+	}
 	j.Provided = slices.Clone(a.Local)
 	for _, word := range a.Services {
 		j.Provided = append(j.Provided, a.layout(word).Config...)

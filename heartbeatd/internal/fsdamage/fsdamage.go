@@ -17,6 +17,7 @@ import (
 
 	"example.org/classicha.git/internal/durable"
 	"example.org/classicha.git/internal/mounts"
+	"golang.org/x/sys/unix"
 )
 
 // NotesDir is the name of the directory for those notes, in the state directory.
@@ -33,9 +34,21 @@ func Errors(m *mounts.Mount) int {
 	return n
 }
 
-// ReadOnly reports whether a file system that can be written no longer is. From Linux 6.15 on, ext4 does not show ro
-// after an error.
-func ReadOnly(m *mounts.Mount) bool {
+// Stopped reports whether a file system that can be written no longer is. Some kernels before 6.15, among them those of
+// Debian 12 and 13, show no option for an ext4 that has stopped after an error, so it then accesses the mount point.
+func Stopped(m *mounts.Mount) bool {
+	return showsStop(m) || Errors(m) > 0 && refusesFiles(m.Mountpoint)
+}
+
+func refusesFiles(dir string) bool {
+	fd, err := unix.Open(dir, unix.O_TMPFILE|unix.O_WRONLY|unix.O_CLOEXEC, 0o600)
+	if err == nil {
+		_ = unix.Close(fd)
+	}
+	return errors.Is(err, unix.EROFS) || errors.Is(err, unix.EIO)
+}
+
+func showsStop(m *mounts.Mount) bool {
 	stopped := func(option string) bool { return option == "ro" || option == "emergency_ro" || option == "shutdown" }
 	return slices.Contains([]string{"ext2", "ext3", "ext4", "xfs", "btrfs"}, m.FSType) && slices.ContainsFunc(strings.Split(m.Options+","+m.VFSOptions, ","), stopped)
 }

@@ -62,6 +62,8 @@ type Service struct {
 	Recovery Recovery
 	// TestsFiles is set if the service can test its configuration without starting. hb apply has the command for each Name.
 	TestsFiles bool
+	// Syncs is set if the service syncs its data before it answers, or has none. Otherwise its directories get sync_writes.
+	Syncs bool
 	// BeforeVIP is set if clients must not reach the service while it starts or stops.
 	BeforeVIP bool
 	// Hint is what an administrator usually has to change before clients can use the virtual IP.
@@ -115,7 +117,7 @@ const helperCheck = Helper + " check"
 
 var table = []Service{
 	{
-		Name: "postgresql", Account: "postgres", TestsFiles: true, Units: []string{"postgresql"},
+		Name: "postgresql", Account: "postgres", TestsFiles: true, Syncs: true, Units: []string{"postgresql"},
 		Data: []string{"/var/lib/postgresql"}, MoreData: []string{"/var/lib/pgsql"}, Database: Durable,
 		// The umbrella unit starts every instance whose start.conf says "auto", and an instance can be enabled by itself.
 		Boot:         []string{"postgresql.service", "postgresql@*.service"},
@@ -137,7 +139,7 @@ var table = []Service{
 		Recovery: Recovery{Workers: `^postgres: (\S+: )?(startup|checkpointer)\b`, Sign: `: startup\b`, Unless: `: walreceiver\b`},
 	},
 	{
-		Name: "mariadb", Account: "mysql", TestsFiles: true, Units: []string{"mariadb", "mysql", "mysqld"},
+		Name: "mariadb", Account: "mysql", TestsFiles: true, Syncs: true, Units: []string{"mariadb", "mysql", "mysqld"},
 		Data: []string{"/var/lib/mysql"}, MoreData: []string{"/var/lib/mariadb"}, Database: Durable, MajorParts: 2,
 		Boot:   []string{"mariadb.socket", "mariadb-extra.socket"},
 		Config: []string{"/etc/mysql"}, MoreConfig: []string{"/etc/my.cnf", "/etc/my.cnf.d"},
@@ -146,7 +148,7 @@ var table = []Service{
 		Listen: `The database needs "bind-address = *" in its section [mysqld], and no skip-networking`,
 	},
 	{
-		Name: "redis", Account: "redis", Units: []string{"redis-server", "redis"},
+		Name: "redis", Account: "redis", Syncs: true, Units: []string{"redis-server", "redis"},
 		Data: []string{"/var/lib/redis"}, Database: MayBeCache, MajorParts: 2,
 		Config: []string{"/etc/redis"}, MoreConfig: []string{"/etc/redis.conf"},
 		Monitor: ProtocolMonitor, Process: "redis-server", Recovery: Recovery{Workers: "."},
@@ -154,7 +156,7 @@ var table = []Service{
 		Listen: `Redis needs "bind * -::*" and "requirepass PASSWORD" in redis.conf`,
 	},
 	{
-		Name: "redis", NamesNoGroup: true, Account: "valkey", Units: []string{"valkey-server", "valkey"},
+		Name: "redis", NamesNoGroup: true, Account: "valkey", Syncs: true, Units: []string{"valkey-server", "valkey"},
 		Data: []string{"/var/lib/valkey"}, Database: MayBeCache, MajorParts: 2,
 		Config:  []string{"/etc/valkey"},
 		Monitor: ProtocolMonitor, Process: "valkey-server", Recovery: Recovery{Workers: "."},
@@ -162,7 +164,7 @@ var table = []Service{
 		Listen: `Valkey needs "bind * -::*" and "requirepass PASSWORD" in valkey.conf`,
 	},
 	{
-		Name: "cyrus", Account: "cyrus", Units: []string{"cyrus-imapd"},
+		Name: "cyrus", Account: "cyrus", Syncs: true, Units: []string{"cyrus-imapd"},
 		Data:       []string{"/var/lib/cyrus", "/var/spool/cyrus", "/var/spool/sieve"},
 		Config:     []string{"/etc/imapd.conf", "/etc/cyrus.conf"},
 		MoreConfig: []string{"/etc/default/cyrus-imapd", "/etc/sysconfig/cyrus-imapd", "/etc/sasldb2", "/etc/sasl2/sasldb2"},
@@ -170,24 +172,24 @@ var table = []Service{
 		Hint: `Cyrus accepts the accounts of /etc/sasldb2 on all nodes only if imapd.conf sets "servername".`,
 	},
 	{
-		Name: "dovecot", TestsFiles: true, Units: []string{"dovecot"},
+		Name: "dovecot", TestsFiles: true, Syncs: true, Units: []string{"dovecot"},
 		Data:    []string{"/var/mail", "/home"},
 		Config:  []string{"/etc/dovecot"},
 		Monitor: ProtocolMonitor, Process: "dovecot",
 		Hint: "Each Unix account that has mail must exist on all nodes, with the same IDs and password.",
 	},
 	{
-		Name: "samba", TestsFiles: true, Units: []string{"smbd", "smb"}, With: []string{"nmbd", "nmb", "winbind"},
+		Name: "samba", TestsFiles: true, Syncs: true, Units: []string{"smbd", "smb"}, With: []string{"nmbd", "nmb", "winbind"},
 		Data:   []string{"/var/lib/samba"},
 		Config: []string{"/etc/samba"}, MoreConfig: []string{"/etc/default/samba", "/etc/sysconfig/samba"},
 		Monitor: ProtocolMonitor, Process: "smbd",
 		Hint: `Samba keeps its name and SID through a failover only if smb.conf sets "netbios name". Each user needs a Unix account with the same IDs on all nodes.`,
 	},
-	{Units: []string{"nmbd", "nmb"}, StatusIsEnough: true},
-	{Units: []string{"winbind"}, StatusIsEnough: true},
+	{Syncs: true, Units: []string{"nmbd", "nmb"}, StatusIsEnough: true},
+	{Syncs: true, Units: []string{"winbind"}, StatusIsEnough: true},
 	{
 		// There is no Data: /etc/exports names the data, and nfs.conf can move the state out of /var/lib/nfs.
-		Name: "nfs", Units: []string{"nfs-server", "nfs-kernel-server"},
+		Name: "nfs", Syncs: true, Units: []string{"nfs-server", "nfs-kernel-server"},
 		Config: []string{"/etc/exports", "/etc/exports.d", "/etc/nfs.conf", "/etc/nfs.conf.d"},
 		// The unit stays active when the kernel's threads have ended. This calls them at port 2049 (8*256+1), without rpcbind.
 		Monitor: "interval=10s /usr/sbin/rpcinfo -a 127.0.0.1.8.1 -T tcp 100003",
@@ -201,7 +203,7 @@ var table = []Service{
 		Config:  []string{"/etc/nginx"},
 		Monitor: ProtocolMonitor, Process: "nginx",
 	},
-	{Name: "haproxy", TestsFiles: true, Units: []string{"haproxy"}, Config: []string{"/etc/haproxy"}},
+	{Name: "haproxy", TestsFiles: true, Syncs: true, Units: []string{"haproxy"}, Config: []string{"/etc/haproxy"}},
 	{
 		Name: "apache", TestsFiles: true, Units: []string{"apache2", "httpd"},
 		Data:   []string{"/var/www"},
@@ -215,7 +217,7 @@ var table = []Service{
 		Monitor: ProtocolMonitor, Process: `php-fpm[0-9.]*`,
 	},
 	{
-		Units: []string{"VirtualMachine"}, StatusIsEnough: true,
+		Syncs: true, Units: []string{"VirtualMachine"}, StatusIsEnough: true,
 	},
 	{
 		Units: []string{"Compose"}, StatusIsEnough: true, // The script itself checks the data, the health and what the engine could start at boot.

@@ -34,7 +34,40 @@ var syncStages = []stage{{
 			p.do(p.A, "mariadb", mariadbSocket, "test", "-e", "CREATE OR REPLACE TABLE bulk SELECT seq, repeat('x', 100) AS pad FROM seq_1_to_200000; FLUSH TABLES bulk FOR EXPORT")
 		})),
 	},
+}, {
+	part: "sync-writes", title: "a directory with sync_writes", size: 640 * mib, mirrorsOnly: true,
+	needs: append([]string{"chattr"}, postgresStage.needs...), prepare: startPostgres, finish: stopPostgres,
+	jobs: []job{
+		withFlag(scriptJob("flag-small", "uploads of 20 kB", "files/s", 200,
+			`for i in $(seq 200); do dd if=/dev/zero of=part bs=20000 count=1 status=none; mv part $i; done`)),
+		withFlag(scriptJob("flag-large", "an upload of 100 MB in writes of 64k", megabytes, 100, `dd if=/dev/zero of=large bs=64k count=1526 status=none`)),
+		withFlag(scriptJob("flag-log", "appended log lines", "lines/s", 1000, `for i in $(seq 1000); do echo "a line of a log"; done >>log`)),
+		withFlag(pgbenchJob("flag-pg8", "pgbench beside it, 8 clients", 8)),
+	},
 }}
+
+const uploadDir = mountPoint + "/www"
+
+func scriptJob(name, title, unit string, amount float64, script string) job {
+	return timedJob(name, title, unit, amount, func(p *pair) { p.do(p.A, "sh", "-ec", `cd "$0"; `+script, uploadDir) })
+}
+
+// withFlag compares a job with itself before uploadDir has the inode flag that sync_writes sets.
+func withFlag(j job) job {
+	run := j.run
+	j.yardstick = "no flag"
+	j.run = func(p *pair) sample {
+		const empty = `rm -rf "$0"; mkdir "$0"; chattr "$1" "$0"; sync -f "$0"`
+		p.do(p.A, "sh", "-ec", empty, uploadDir, "-S")
+		without := run(p)
+		p.do(p.A, "sh", "-ec", empty, uploadDir, "+S")
+		start := p.usage()
+		s := run(p)
+		s.yardstick, s.used = without.value, p.usage().since(start)
+		return s
+	}
+	return j
+}
 
 func withSync(j job) job {
 	run := j.run

@@ -11,9 +11,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/drill/stamp"
 	"example.org/classicha.git/heartbeatd/internal/fsdamage"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/internal/syncflags"
 	"example.org/classicha.git/internal/mounts"
 )
 
@@ -31,17 +33,21 @@ func init() {
 	if len(os.Args) == 2 && os.Args[0] == observerName {
 		runObserver(os.Args[1])
 	}
-	if len(os.Args) != 4 || os.Args[0] != processName {
+	if len(os.Args) < 4 || os.Args[0] != processName {
 		return
 	}
 	runtime.LockOSThread() // The parent reads where the first thread waits.
 	_ = os.WriteFile("/proc/self/comm", []byte(processName), 0)
-	_ = json.NewEncoder(os.Stdout).Encode(examine(os.Args[2], os.Args[1] == modeWrite, os.Args[3]))
+	var synced []config.SyncDir
+	if len(os.Args) > 4 {
+		_ = json.Unmarshal([]byte(os.Args[4]), &synced) // The parent has written it.
+	}
+	_ = json.NewEncoder(os.Stdout).Encode(examine(os.Args[2], os.Args[1] == modeWrite, os.Args[3], synced))
 	syscall.Exit(0)
 }
 
 // examine takes the directory for the notes about an XFS that has shut down.
-func examine(dir string, write bool, notes string) proof.Space {
+func examine(dir string, write bool, notes string, synced []config.SyncDir) proof.Space {
 	real, err := filepath.EvalSymlinks(dir)
 	if failed, ok := errors.AsType[*os.PathError](err); ok && errors.Is(err, unix.EIO) { // Such an XFS fails every stat.
 		real, err = failed.Path, nil
@@ -58,8 +64,12 @@ func examine(dir string, write bool, notes string) proof.Space {
 		_ = fsdamage.Note(notes, dir) // The status reports a state directory that cannot be written.
 		return proof.Space{Outcome: proof.WriteFailed, Error: "it has shut down", Stopped: true}
 	}
+	unsynced := syncflags.Apply(synced, m) // The write test then commits the flags.
 	s := measure(m, write)
-	s.Errors, s.Stopped = fsdamage.Errors(m), fsdamage.ReadOnly(m)
+	s.Errors, s.Stopped = fsdamage.Errors(m), fsdamage.Stopped(m)
+	if unsynced != nil && !s.Stopped {
+		s.Unsynced = unsynced.Error()
+	}
 	return s
 }
 

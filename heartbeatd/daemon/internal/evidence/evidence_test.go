@@ -131,9 +131,9 @@ func TestRootsReserveCountsOnceTheServiceMayUseIt(t *testing.T) {
 	}
 	sh(`mkdir "$0"; mkfs.ext4 -q -m 20 "$1" 16M; mount -o loop "$1" "$0"`)
 	defer sh(`umount "$0"`)
-	before := examine(dir, false, "").Available
+	before := examine(dir, false, "", nil).Available
 	sh(`mount -o remount,resuid=1 "$0"`)
-	if gain := examine(dir, false, "").Available - before; gain < 3<<20 || gain > 4<<20 {
+	if gain := examine(dir, false, "", nil).Available - before; gain < 3<<20 || gain > 4<<20 {
 		t.Errorf("the reserve of 3.2 MiB counts as %d bytes", gain)
 	}
 }

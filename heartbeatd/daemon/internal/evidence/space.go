@@ -52,8 +52,13 @@ func (h *Host) child(ctx context.Context, dir, mode string) *child {
 }
 
 func (h *Host) run(ctx context.Context, c *child, dir, mode string) (s proof.Space) {
+	args := []string{mode, dir, h.ShutdownNotes}
+	if lines := h.plan.Synced[dir]; len(lines) > 0 && (mode == modeWrite || !h.plan.Enabled) {
+		text, _ := json.Marshal(lines)
+		args = append(args, string(text))
+	}
 	r := proc.Run(ctx, proc.Command{
-		Path: "/proc/self/exe", Args: []string{mode, dir, h.ShutdownNotes}, Dir: "/", MaxOutput: 8192,
+		Path: "/proc/self/exe", Args: args, Dir: "/", MaxOutput: 8192,
 		Start: func(cmd *exec.Cmd) error {
 			cmd.Args[0] = processName
 			return h.start(cmd)

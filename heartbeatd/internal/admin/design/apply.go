@@ -41,7 +41,7 @@ func Apply(set files.Set, env files.Env, changes []Change) (files.Set, error) {
 			e.RemoveOption(c.Mirror, c.Section, c.Name)
 		case c.File == DRBDConf:
 			e.SetOption(c.Mirror, c.Section, c.Name, c.Value)
-		case c.Resource != "", c.Name == "drill" && c.Have != "":
+		case c.Resource != "" && c.Have != "", c.Name == "drill" && c.Have != "":
 			e.Rewrite(c.File, c.replaceStatement)
 		case c.Value == "":
 			e.Remove(c.File, c.Name)

@@ -38,6 +38,8 @@ type Cluster struct {
 	// Pausable says that all groups are known to be pausable, and that the watchdogs are fast enough. Files cannot show that.
 	Pausable bool
 
+	SyncDirs []config.SyncDir // The groups need these lines, and haext.cf has none for their directories.
+
 	NewChecks []NewCheck
 	Checks    []NewCheck // These are current, and their options are those of hb init.
 
@@ -51,7 +53,7 @@ type Key struct {
 	Mirror   string
 	Section  drbd.Section // Only DRBDConf has sections.
 	Name     string
-	Resource string // Only the monitor line of a NewCheck has one.
+	Resource string // Only the monitor line of a NewCheck has one, and sync_writes has its directory here.
 }
 
 // These files have settings besides those of heartbeat. DRBDConf includes the files that it includes.
@@ -196,6 +198,10 @@ var (
 	evictKey   = Key{File: DrbddCF, Name: "evict-after"}
 )
 
+func syncKey(line config.SyncDir) Key {
+	return Key{File: config.ExtName, Name: config.SyncWrites, Resource: line.Dir}
+}
+
 func scrubKey(mirror string) Key { return Key{File: DrbddCF, Mirror: mirror, Name: "scrub"} }
 
 // keys returns the key of each setting that a cluster with these mirrors can have, in the order in which they are shown.
@@ -211,6 +217,9 @@ func (c Cluster) keys() (keys []Key) {
 	}
 	for _, n := range slices.Concat(c.NewChecks, c.Checks) {
 		keys = append(keys, n.key())
+	}
+	for _, line := range c.SyncDirs {
+		keys = append(keys, syncKey(line))
 	}
 	keys = append(keys, evictKey)
 	for _, mirror := range c.Mirrors {

@@ -29,6 +29,7 @@ func Of(conf *config.Config, mirrors *drbd.Config, drbddCF string) Cluster {
 	c.findOwn() // This precedes Virtual, because a lease may have been written on another host or by 0.6.0.
 	c.Virtual = len(c.Devices) > 0 && conf.Virtual != nil && conf.Virtual()
 	c.readChecks(conf.Ext.Monitors)
+	c.SyncDirs = conf.UnchosenSyncDirs()
 	return c
 }
 

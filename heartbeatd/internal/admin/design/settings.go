@@ -67,6 +67,9 @@ func (c Cluster) Settings() Settings {
 	b.shortenStopTime()
 	b.drbdd()
 	b.checks()
+	for _, line := range c.SyncDirs {
+		b.set(syncKey(line), line.Value(), line.Reason(), "a crash loses the last writes of a service that answers before it syncs; synchronous writes prevent that, and slow large uploads and logs")
+	}
 	return b.list
 }
 

@@ -38,16 +38,9 @@ const blockSize = demand.BlockSize
 
 // survey finds out what a copy of the directories needs. The service is still running, so files may vanish meanwhile.
 func survey(ctx context.Context, dirs []string) (d storage.Demand, err error) {
-	const maxReported, maxDatabases = 10, 3
+	const maxReported = 10
 	buf := make([]byte, 64<<10)
-	headers := 0
-	add := func(name string, st *unix.Stat_t) {
-		if mayBeSQLite(st) && headers < maxHeaders && len(d.SQLite) < maxDatabases {
-			headers++
-			if hasRollbackJournal(name) {
-				d.SQLite = append(d.SQLite, name)
-			}
-		}
+	add := func(name string, _ *unix.Stat_t) {
 		attrs, _ := attributes(name, buf)
 		space, problem := attributeSpace(attrs)
 		d.Bytes += space

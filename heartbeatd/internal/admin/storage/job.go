@@ -65,6 +65,7 @@ type Job struct {
 	// These follow from the files too.
 	HeartbeatPorts []Port   `json:"-"`
 	Same           []string `json:"-"`
+	Synced         []string `json:"-"` // These directories get synchronous writes.
 
 	Gateway  netip.Addr
 	Agents   []string // fence agents
@@ -270,7 +271,6 @@ type Data struct {
 type Demand struct {
 	Bytes, Inodes int64
 	Uncopyable    []string // Each names a file, and what ext4 cannot store of it.
-	SQLite        []string // These are the first few databases that have a rollback journal.
 }
 
 // Owner is a user or group that owns some of the data.

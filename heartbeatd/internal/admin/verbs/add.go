@@ -35,9 +35,8 @@ It then stops the services, copies their data onto the mirror, verifies the copy
 The original data stays below the mount point; see THE ORIGINAL DATA in hb_init(8).
 If no service listens on the virtual IP, the verb finishes its work and says what is left to do.
 
-A failover after a crash keeps only what the service has synced to disk. SQLite's defaults can lose the last commit;
-it needs PRAGMA synchronous=EXTRA, or journal_mode=WAL with synchronous=FULL.
-Choose --sync if the service stores files without fsync, as web applications do with uploads. It slows all other writes to that mirror.
+Unless the service is known to sync before it answers, the writes in its directories become synchronous; see sync_writes in haext.cf(5).
+--async declines that. --sync applies to the whole file system instead, and so also slows a database on it.
 
 The data and the service's configuration come from the only node on which the service runs, or else from the node on which you run the verb.
 If the peer then has more data, you must choose with --from. The chosen node becomes the preferred node.
@@ -60,7 +59,7 @@ Repeat the command, or go back to the original data with "hb remove SERVICE".`,
 	Options: getopt.Table{
 		{Name: "disk", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"},
 		{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE"},
-		sizeOption, nameOption, fstypeOption, syncOption, localOption,
+		sizeOption, nameOption, fstypeOption, syncOption, asyncOption, localOption,
 		{Name: "from", Value: "NODE", Help: "the node that has the data"},
 		{Name: "replication", Value: "NODE=IP", Help: "a node's address for the mirror\n(default: the first mirror's, or the only network)"},
 		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
@@ -81,6 +80,7 @@ type addition struct {
 	Secret   string
 	Local    []string `json:",omitempty"` // These are the values of --unmirrored.
 
+	Async     bool `json:",omitempty"`
 	Autostart bool `json:",omitempty"` // libvirt started the guest at boot.
 
 	Removals map[string][]string `json:",omitempty"` // See run.Session.
@@ -195,7 +195,7 @@ func (c *call) addHere(ctx context.Context, old *addition) error {
 		return err
 	}
 	request := groupRequest{Nodes: c.Reached(), Services: c.Args, Disk: c.value("disk"), VIP: c.value("vip"), Replication: c.options["replication"],
-		Layout: c.Here.Layout, Size: c.value("size"), Name: c.value("name"), FSType: c.value("fstype"), Sync: c.has("sync"), Local: c.options["unmirrored"]}
+		Layout: c.Here.Layout, Size: c.value("size"), Name: c.value("name"), FSType: c.value("fstype"), Sync: c.has("sync"), Async: c.has("async"), Local: c.options["unmirrored"]}
 	g, err := request.existing(conf, mirrors)
 	if err != nil {
 		return err
@@ -252,8 +252,8 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 	if err := c.nameDisks(ctx, answers); err != nil {
 		return nil, err
 	}
-	if before := design.Of(conf, nil, ""); answers.Disk != "" && len(before.Mirrors) == 0 && before.NoFreeze {
-		if answers.NoFreeze, err = refusesFreeze(ctx, c.Session); err != nil {
+	if answers.Disk != "" {
+		if answers.OlderPeer, err = hasOlderNode(ctx, c.Session); err != nil {
 			return nil, err
 		}
 	}
@@ -264,7 +264,7 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 			return nil, err
 		}
 	}
-	record := &addition{Job: job, Progress: old.Progress, VIP: answers.Address, Name: answers.Name, Secret: answers.Secret, Local: answers.Local,
+	record := &addition{Job: job, Progress: old.Progress, VIP: answers.Address, Name: answers.Name, Secret: answers.Secret, Local: answers.Local, Async: answers.Async,
 		Autostart: old.Autostart, Removals: old.Removals}
 	a := &adding{call: c, record: record, nodes: c.setupCluster(job), state: &storage.State{Job: job, Progress: old.Progress},
 		texts: append(answers.Addition(conf), guestMonitor(record.service(), conf)...)}

@@ -26,7 +26,7 @@ type groupRequest struct {
 	Disk, VIP    string
 	Name, FSType string
 	Size         string
-	Sync         bool
+	Sync, Async  bool
 	Replication  []string
 	Local        []string
 	Layout       func(word string) services.Layout
@@ -101,6 +101,7 @@ func (r groupRequest) continuing(old *addition) groupRequest {
 	}
 	r.Services, r.VIP = append(words, r.Services...), cmp.Or(r.VIP, old.VIP)
 	r.Name, r.FSType, r.Sync = cmp.Or(r.Name, old.Name), cmp.Or(r.FSType, old.Job.FSType), r.Sync || old.Job.Sync
+	r.Async = r.Async || old.Async
 	if len(r.Local) == 0 {
 		r.Local = old.Local
 	}
@@ -140,7 +141,7 @@ func (r groupRequest) fill(a *setup.Answers) (err error) {
 	if r.Size != "" {
 		err = cmp.Or(err, a.SetSize(r.Size))
 	}
-	a.Sync = r.Sync
+	a.Sync, a.Async = r.Sync, r.Async
 	return cmp.Or(err, a.SetName(r.Name), a.SetFSType(r.FSType), a.Check())
 }
 

@@ -25,7 +25,8 @@ var initVerb = verb{Name: "init", Summary: "create a cluster of one or more serv
 var (
 	nameOption   = getopt.Row{Name: "name", Value: "GROUP", Help: "the group's name (default: after its service)"}
 	fstypeOption = getopt.Row{Name: "fstype", Value: "ext4|xfs", Help: "the mirror's file system (default: ext4)"}
-	syncOption   = getopt.Row{Name: "sync", Help: "mount it with sync, so that uploads are safe"}
+	syncOption   = getopt.Row{Name: "sync", Help: "mount it with sync, which also slows databases"}
+	asyncOption  = getopt.Row{Name: "async", Help: "accept that a crash loses unsynced writes"}
 	sizeOption   = getopt.Row{Name: "size", Value: "SIZE", Help: "keep the mirror in a new file of SIZE, such as 10G"}
 	localOption  = getopt.Row{Name: "unmirrored", Value: "DIR", Help: "accept that the data in DIR does not fail over"}
 )
@@ -44,6 +45,7 @@ var answerOptions = []struct {
 	{nameOption, (*setup.Answers).SetName},
 	{fstypeOption, (*setup.Answers).SetFSType},
 	{syncOption, func(a *setup.Answers, _ string) error { a.Sync = true; return nil }},
+	{asyncOption, func(a *setup.Answers, _ string) error { a.Async = true; return nil }},
 	{getopt.Row{Name: "replication", Value: "NAME=ADDRESS", Help: "a node's address on the replication link"}, (*setup.Answers).SetReplication},
 	{getopt.Row{Name: "encrypt", Value: "yes|no", Help: "encrypt heartbeats and replication (default: yes)"}, (*setup.Answers).SetEncrypt},
 	{getopt.Row{Name: "gateway", Value: "ADDRESS", Help: "the router that the active node must reach, or none"}, (*setup.Answers).SetGateway},

@@ -42,7 +42,7 @@ func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
 			return err
 		}
 		var err error
-		if a.NoFreeze, err = refusesFreeze(ctx, i.Session); err != nil {
+		if a.OlderPeer, err = hasOlderNode(ctx, i.Session); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/needs"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
@@ -29,6 +30,10 @@ func withoutGroup(set files.Set, env files.Env, conf *config.Config, group int, 
 			}
 		case "monitor", "announce":
 			if goes(keyword + " " + words[1]) {
+				return nil
+			}
+		case config.SyncWrites:
+			if needs.Within(strings.Trim(strings.Join(words[2:], " "), `'"`), config.MirroredDirs(conf.Resources.Groups[group].Specs())...) {
 				return nil
 			}
 		case "same", "runs_everywhere", config.AtNode:

@@ -25,9 +25,9 @@ func (c *call) pausableOn(ctx context.Context, conf *config.Config, nodes []stri
 	return design.Pausable(conf, c.Here.PausableGroups(ctx, conf), watchdogs...), ctx.Err()
 }
 
-// refusesFreeze returns design.Cluster.NoFreeze for a cluster that would get no_quorum freeze now. A node that is left out
-// may have 0.6.0.
-func refusesFreeze(ctx context.Context, s *run.Session) (bool, error) {
+// hasOlderNode reports whether a node runs 0.6.0, which refuses sync_writes, and no_quorum freeze without a witness. A node
+// that is left out may have it.
+func hasOlderNode(ctx context.Context, s *run.Session) (bool, error) {
 	if slices.ContainsFunc(s.Nodes, func(node string) bool { return s.Unreachable(node) != nil }) {
 		return true, nil
 	}
@@ -38,7 +38,7 @@ func refusesFreeze(ctx context.Context, s *run.Session) (bool, error) {
 // withFreeze lets a cluster wait for the operator, if it needs that and its nodes can.
 func (c *call) withFreeze(ctx context.Context, cluster design.Cluster) (_ design.Cluster, err error) {
 	if cluster.NeedsOperator() && cluster.NoFreeze {
-		cluster.NoFreeze, err = refusesFreeze(ctx, c.Session)
+		cluster.NoFreeze, err = hasOlderNode(ctx, c.Session)
 	}
 	return cluster, err
 }

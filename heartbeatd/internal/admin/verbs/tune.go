@@ -86,6 +86,11 @@ func (c *call) tune(ctx context.Context) error {
 	if cluster, err = c.withoutUnknownToDrbdd(ctx, cluster); err != nil {
 		return err
 	}
+	if older, err := hasOlderNode(ctx, c.Session); err != nil {
+		return err
+	} else if older {
+		cluster.SyncDirs = nil
+	}
 	cluster.NewChecks = c.usableChecks(cluster.NewChecks)
 	if cluster.Witness != "" {
 		if cluster.Pausable, err = c.pausableOn(ctx, conf, c.Nodes); err != nil {

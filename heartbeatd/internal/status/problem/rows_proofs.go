@@ -110,6 +110,17 @@ A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic f
 		Manual: "A service has written nothing to its mirror, but has had a file on a local disk open for writing for 15 s.",
 	},
 	{
+		Kind: "sync_writes_missing", Severity: Warning, Alert: Silent, Traits: OwnWords | Advisory | Foresight | Shared | Standing, Runbook: "writes-are-not-durable",
+		Next: []Step{{Text: "To make the writes there synchronous, run", Command: "hb tune"},
+			{Text: `If the service syncs by itself, add "sync_writes no {subject}" to haext.cf instead`}},
+		Manual: `A service that is not known to sync keeps data on a mirror, and that directory has no line \fBsync_writes\fR.`,
+	},
+	{
+		Kind: "sync_writes_failed", Severity: Warning, Traits: Advisory | Foresight, Runbook: "writes-are-not-durable",
+		Next:   []Step{{Text: "If XFS lacks a mount option, run", Command: "hb restart {group}"}},
+		Manual: `The flags of \fBsync_writes\fR cannot be set, or XFS was mounted before that line was added.`,
+	},
+	{
 		Kind: "file_system_damaged", Severity: Warning, Rank: 111, Traits: OwnWords | Advisory | Shared, Runbook: "a-file-system-is-damaged",
 		Causes: append([]Effect{effect(SameGroup, "storage_write_failed", "drill_failed")}, cannotStore...),
 		Next:   []Step{{Text: "The damage is in the mirror, so a failover does not help. Take a snapshot, stop the group and run fsck, as the runbook shows"}, remedy},

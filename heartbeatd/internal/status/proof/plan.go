@@ -20,6 +20,10 @@ type Plan struct {
 
 	Moving []string // These are the mount points of the devices that follow their groups.
 
+	SyncWrites []config.SyncDir
+	Synced     map[string][]config.SyncDir // By mount point, these of SyncWrites are about its group.
+	Unchosen   []config.SyncDir            // The groups need these lines, and haext.cf has none for their directories.
+
 	Gap           config.Gap
 	WitnessOnNode string // It is the result of config.Config.WitnessOnNode.
 }
@@ -41,6 +45,8 @@ type Group struct {
 func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 	var g Group
 	var dirs []string
+	data := config.MirroredDirs(resources)
+	lines := slices.DeleteFunc(slices.Clone(p.SyncWrites), func(l config.SyncDir) bool { return !needs.Within(l.Dir, data...) })
 	for i, s := range resources {
 		if ip := s.VIP.IP; ip.IsValid() && !ip.IsLinkLocalUnicast() && p.Enabled && !slices.Contains(p.Exclude, ip.String()) {
 			g.VIPs = append(g.VIPs, ip)
@@ -57,7 +63,14 @@ func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 		}
 		fs.Dir = path.Clean(fs.Dir)
 		dirs = append(dirs, fs.Dir)
-		if (p.Enabled || monitored(i)) && !fs.HasOption("ro") && !fs.IsShared() && !needs.Within(fs.Dir, p.Exclude...) {
+		synced := len(lines) > 0 && catalog.IsDRBDDevice(fs.Device)
+		if synced {
+			if p.Synced == nil {
+				p.Synced = map[string][]config.SyncDir{}
+			}
+			p.Synced[fs.Dir] = lines
+		}
+		if synced || (p.Enabled || monitored(i)) && !fs.HasOption("ro") && !fs.IsShared() && !needs.Within(fs.Dir, p.Exclude...) {
 			g.Mounts = append(g.Mounts, fs)
 		}
 	}

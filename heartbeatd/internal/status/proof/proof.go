@@ -75,6 +75,7 @@ const (
 	KindWriteFailed      = "storage_write_failed"
 	KindUnmirrored       = "data_not_mirrored"
 	KindMaybeUnmirrored  = "data_maybe_not_mirrored"
+	KindUnsynced         = "sync_writes_failed"
 	KindDamaged          = "file_system_damaged"
 	KindNoRoute          = "default_route_missing"
 	KindExpiring         = "certificate_expiring"

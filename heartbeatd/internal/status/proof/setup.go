@@ -1,6 +1,8 @@
 package proof
 
 import (
+	"slices"
+
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 )
@@ -20,6 +22,10 @@ func (t *Tracker) setupTroubles() (list []cluster.Trouble) {
 	}
 	if t.WitnessOnNode != "" && t.Current() {
 		list = append(list, cluster.Trouble{Kind: "witness_on_node", Subject: t.node, Text: t.WitnessOnNode})
+	}
+	if i := slices.IndexFunc(t.Unchosen, func(l config.SyncDir) bool { return l.Sync }); i >= 0 && t.Current() {
+		dir := t.Unchosen[i].Dir
+		list = append(list, cluster.Trouble{Kind: "sync_writes_missing", Subject: dir, Text: "a crash can lose acknowledged writes in " + dir + ", because its service may answer before it syncs"})
 	}
 	return list
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/needs"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -42,6 +43,8 @@ type Space struct {
 	Used, Available    uint64 // These are bytes. The blocks that are reserved for root are in neither, as in df.
 	Inodes, FreeInodes uint64 // They are 0 if the file system has no limit.
 	Settings           uint32 // This is the stamp of the settings in it, or 0.
+
+	Unsynced string // This says why a line sync_writes is not in effect.
 
 	Errors  int  // ext4 has recorded this many since the last fsck.
 	Stopped bool // It has turned read-only or has shut down, and works again only when it is mounted again.
@@ -86,7 +89,12 @@ func (s Space) judge(t *Tracker, p *Probe) finding {
 		lacks = s.lacks(tightBytes, tightInodes)
 	}
 	blocks, inodes := percent(s.Used, s.Available), percent(s.Inodes-s.FreeInodes, s.FreeInodes)
+	unsynced := finding{}
+	if s.Unsynced != "" {
+		unsynced = finding{kind: KindUnsynced, text: fmt.Sprintf("sync_writes is not in effect on %s, so a crash can lose acknowledged writes", t.node), names: s.Unsynced}
+	}
 	switch {
+	case needs.Within(p.Dir, t.Exclude...):
 	case s.Outcome == NotMeasured && !t.Enabled: // The monitor of the file system reports why.
 	case s.Outcome == NotMeasured:
 		return found(KindMissing, startTime, "cannot be tested: %s", s.Error)
@@ -103,7 +111,7 @@ func (s Space) judge(t *Tracker, p *Probe) finding {
 	case inodes >= warnPercent:
 		return found(KindAlmostFull, 0, "has used %d%% of its inodes", inodes)
 	}
-	return finding{}
+	return unsynced
 }
 
 func (p *Plan) excludesDamage(dir string) bool { return slices.Contains(p.Exclude, "fsck:"+dir) }

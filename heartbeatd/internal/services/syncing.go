@@ -1,0 +1,34 @@
+package services
+
+import (
+	"slices"
+)
+
+// syncing has the data directories of further services that sync before they answer. The table has no row for them.
+var syncing = map[string][]string{
+	"postfix": {"/var/spool/postfix", "/var/lib/postfix"},
+	"exim4":   {"/var/spool/exim4"},
+	"exim":    {"/var/spool/exim"},
+	"slapd":   {"/var/lib/ldap"},
+	"dirsrv":  {"/var/lib/dirsrv"},
+	"etcd":    {"/var/lib/etcd"},
+}
+
+// Syncs reports whether a resource is known to sync its data before it answers, and where it usually keeps that data.
+func Syncs(resource string) (data []string, known bool) {
+	if s := Find(resource); s != nil {
+		return slices.Concat(s.Data, s.MoreData), s.Syncs
+	}
+	name, _ := split(resource)
+	data, known = syncing[name]
+	return data, known
+}
+
+// Buffering says what a crash loses of a service that keeps acknowledged data in memory, or returns "".
+func Buffering(resource string) string {
+	if name, _ := split(resource); name != "mosquitto" {
+		return ""
+	}
+	return `Mosquitto keeps acknowledged messages in memory, and by default saves them every 30 minutes, so a crash loses them whatever the mirror does. ` +
+		`With "autosave_on_changes true" and "autosave_interval 1" in mosquitto.conf, it loses only those of the last moment.`
+}

@@ -1,0 +1,56 @@
+package syncflags
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// This file tells from the contents of a directory what it needs.
+
+// surveyLimit bounds the entries that are read for one decision.
+const surveyLimit = 2000
+
+// storeSigns lists, for each store that syncs by itself, names that its directory always has. One name could be an upload.
+var storeSigns = [][]string{
+	{"PG_VERSION", "global", "base"},
+	{"ibdata1", "mysql"},
+	{"WiredTiger", "WiredTiger.turtle"},
+}
+
+func isStore(dir *os.File) bool {
+	lacks := func(name string) bool {
+		return unix.Fstatat(int(dir.Fd()), name, new(unix.Stat_t), unix.AT_SYMLINK_NOFOLLOW) != nil
+	}
+	return slices.ContainsFunc(storeSigns, func(names []string) bool { return !slices.ContainsFunc(names, lacks) })
+}
+
+// onlySQLite reports whether a directory has a SQLite database, and nothing but such databases and their journals.
+// SQLite syncs those, but not the directory after it has committed by deleting a journal.
+func onlySQLite(dir *os.File) bool {
+	databases, entries := 0, readDir(dir, surveyLimit)
+	for _, e := range entries {
+		switch suffix := e.Name()[strings.LastIndexByte(e.Name(), '-')+1:]; {
+		case e.Name() == "lost+found", suffix != e.Name() && slices.Contains([]string{"journal", "wal", "shm"}, suffix):
+		case e.Type().IsRegular() && isSQLite(dir, e.Name()):
+			databases++
+		default:
+			return false
+		}
+	}
+	return databases > 0 && len(entries) < surveyLimit
+}
+
+func isSQLite(dir *os.File, name string) bool {
+	const magic = "SQLite format 3\x00"
+	f, _ := openAt(dir, name)
+	if f == nil {
+		return false
+	}
+	defer func() { _ = f.Close() }()
+	header := make([]byte, len(magic))
+	_, err := f.ReadAt(header, 0)
+	return err == nil && string(header) == magic
+}
