@@ -248,7 +248,7 @@ func TestBeneathSeesUnderAMount(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer done()
-	if file, err := findData(under, time.Time{}); file != "hidden" {
+	if file, err := findData(under, func(time.Time) bool { return true }); file != "hidden" {
 		t.Errorf("found %q, %v", file, err)
 	}
 }

@@ -36,7 +36,7 @@ func (a *audit) checkHiddenData(f *filesystem) {
 		if note, err := os.Lstat(dir + "/" + services.StaleNote); err == nil {
 			retired = note.ModTime()
 		}
-		file, err = findData(dir, retired)
+		file, err = findData(dir, func(written time.Time) bool { return retired.IsZero() || after(written, retired) })
 	}
 	note := f.dir + "/" + services.StaleNote
 	switch {
@@ -54,10 +54,48 @@ func (a *audit) checkHiddenData(f *filesystem) {
 // maxEntries bounds the search in one mount point.
 const maxEntries = 20000
 
-// findData returns a file below dir that is not empty and, unless since is zero, was modified after since. It searches
-// breadth first, and leaves out lost+found.
-func findData(dir string, since time.Time) (file string, err error) {
-	left, now := maxEntries, time.Now()
+// after ignores a time in the future, which a file of the original data may have.
+func after(written, since time.Time) bool { return written.After(since) && written.Before(time.Now()) }
+
+// packageTime is how long before the last change of its database a package manager may have written a file.
+const packageTime = 10 * time.Minute
+
+// WrittenBelow returns a file that was written into the retired mount point dir while its mirror was not mounted, or "".
+// It takes the files from the time of a package manager's last run for that manager's, and marks them as stale too. known is
+// the previous result, which stays a finding.
+func WrittenBelow(dir, known string, packages time.Time) string {
+	under, done, err := beneath(dir)
+	if err != nil {
+		return ""
+	}
+	defer done()
+	if info, err := os.Lstat(under); err != nil || !info.IsDir() { // A link could lead onto the mirror.
+		return ""
+	}
+	return writtenIn(under, known, packages)
+}
+
+func writtenIn(dir, known string, packages time.Time) string {
+	note, err := os.Lstat(dir + "/" + services.StaleNote)
+	if err != nil {
+		return ""
+	}
+	if info, err := os.Lstat(dir + "/" + known); known != "" && err == nil && after(info.ModTime(), note.ModTime()) {
+		return known
+	}
+	file, _ := findData(dir, func(written time.Time) bool {
+		return after(written, note.ModTime()) && (written.After(packages) || written.Before(packages.Add(-packageTime)))
+	})
+	if file == "" && after(packages, note.ModTime()) {
+		_ = os.Chtimes(dir+"/"+services.StaleNote, packages, packages) // Otherwise the next run would turn them into a finding.
+	}
+	return file
+}
+
+// findData returns a file below dir that is not empty, and whose time of modification counts. It searches breadth first,
+// and leaves out lost+found.
+func findData(dir string, counts func(written time.Time) bool) (file string, err error) {
+	left := maxEntries
 	for queue := []string{"."}; len(queue) > 0 && left > 0; queue = queue[1:] {
 		entries, readErr := readDir(dir+"/"+queue[0], left)
 		err, left = cmp.Or(err, readErr), left-len(entries)
@@ -69,7 +107,7 @@ func findData(dir string, since time.Time) (file string, err error) {
 			if !e.Type().IsRegular() {
 				continue
 			}
-			if info, err := os.Lstat(dir + "/" + name); err == nil && info.Size() > 0 && (since.IsZero() || info.ModTime().After(since) && info.ModTime().Before(now)) {
+			if info, err := os.Lstat(dir + "/" + name); err == nil && info.Size() > 0 && counts(info.ModTime()) {
 				return name, nil
 			}
 		}

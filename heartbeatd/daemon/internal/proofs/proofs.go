@@ -40,11 +40,12 @@ type Deps struct {
 // Prober belongs to the main loop.
 type Prober struct {
 	Deps
-	host     *evidence.Host // It is nil if the daemon manages no resources.
-	tracker  proof.Tracker
-	running  map[*proof.Probe]context.CancelFunc
-	troubles []cluster.Trouble
-	shutDown []string // This node has notes about the XFS on these mount points.
+	host        *evidence.Host // It is nil if the daemon manages no resources.
+	tracker     proof.Tracker
+	running     map[*proof.Probe]context.CancelFunc
+	troubles    []cluster.Trouble
+	belowMounts []cluster.Trouble
+	shutDown    []string // This node has notes about the XFS on these mount points.
 }
 
 // New returns a Prober that has nothing to probe until Start.
@@ -78,6 +79,7 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 		s.Loop.Go(func() { s.watchShutdowns(plan.Moving) })
 		s.Loop.Go(func() { s.watchBonds(node, plan.Exclude) })
 		s.Loop.Go(func() { s.watchSetup(groups) })
+		s.Loop.Go(func() { s.watchBelowMounts(node, groups, plan.Exclude) })
 	}
 	return s.host
 }
@@ -130,6 +132,9 @@ func (s *Prober) Report(now time.Time) {
 
 func (s *Prober) reportFindings() {
 	list := s.tracker.Troubles()
+	if s.tracker.Current() {
+		list = append(list, s.belowMounts...)
+	}
 	for _, dir := range s.shutDown {
 		if t, shown := s.tracker.ShutDown(dir, fsdamage.NoteFile(s.host.ShutdownNotes, dir)); shown {
 			list = append(list, t)

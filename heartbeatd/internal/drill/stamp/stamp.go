@@ -29,8 +29,8 @@ type Host struct {
 }
 
 var (
-	hostTrees = []string{"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/var/lib/rpm/Packages", "/usr/lib/sysimage/rpm/rpmdb.sqlite",
-		"/usr/lib/locale", "/run/systemd/system", "/usr/local/bin", "/usr/local/sbin", "/etc"}
+	packageLists = []string{"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/var/lib/rpm/Packages", "/usr/lib/sysimage/rpm/rpmdb.sqlite"}
+	hostTrees    = slices.Concat(packageLists, []string{"/usr/lib/locale", "/run/systemd/system", "/usr/local/bin", "/usr/local/sbin", "/etc"})
 	// volatile names change by themselves, or while a file is being edited.
 	volatile     = regexp.MustCompile(`^\.|^(resolv\.conf.*|adjtime|fake-hwclock\.data|hosts\.deny|blkid\.tab.*|lvm|cups|pve)$`)
 	packageLocks = []string{"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock", "/usr/lib/sysimage/rpm/.rpm.lock"}
@@ -56,7 +56,18 @@ func OfHost(root string) Host {
 			return nil
 		})
 	}
-	return Host{sum.Sum32(), slices.ContainsFunc(packageLocks, func(lock string) bool { return locked(filepath.Join(root, lock)) })}
+	_, busy := Packages(root)
+	return Host{sum.Sum32(), busy}
+}
+
+// Packages returns when a package manager has last changed its database, and whether one is running.
+func Packages(root string) (changed time.Time, busy bool) {
+	for _, list := range packageLists {
+		if info, err := os.Stat(filepath.Join(root, list)); err == nil && info.ModTime().After(changed) {
+			changed = info.ModTime()
+		}
+	}
+	return changed, slices.ContainsFunc(packageLocks, func(lock string) bool { return locked(filepath.Join(root, lock)) })
 }
 
 // describe leaves out the time of a directory, which changes with each temporary file.

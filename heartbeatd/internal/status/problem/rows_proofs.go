@@ -110,6 +110,12 @@ A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic f
 		Manual: "A service has written nothing to its mirror, but has had a file on a local disk open for writing for 15 s.",
 	},
 	{
+		Kind: "written_below_mount", Severity: Warning, Traits: Advisory | Foresight, Runbook: "a-job-missed-the-mirror",
+		Next: []Step{{Text: "While {node} is the standby, copy the new files in that mount point to the active node, and stop what has written them"},
+			{Text: "Then run on {node}", Command: "touch {subject}", On: "{node}"}},
+		Manual: "A file in a mount point was written after the verbs had marked its contents as stale, and not during a run of the package manager.",
+	},
+	{
 		Kind: "sync_writes_missing", Severity: Warning, Alert: Silent, Traits: OwnWords | Advisory | Foresight | Shared | Standing, Runbook: "writes-are-not-durable",
 		Next: []Step{{Text: "To make the writes there synchronous, run", Command: "hb tune"},
 			{Text: `If the service syncs by itself, add "sync_writes no {subject}" to haext.cf instead`}},

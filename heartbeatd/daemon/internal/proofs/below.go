@@ -1,0 +1,46 @@
+package proofs
+
+import (
+	"path"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/audit"
+	"example.org/classicha.git/heartbeatd/internal/drill/stamp"
+	"example.org/classicha.git/heartbeatd/internal/needs"
+	"example.org/classicha.git/heartbeatd/internal/services"
+	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/pace"
+	"example.org/classicha.git/internal/wording"
+)
+
+const belowInterval = time.Minute
+
+// watchBelowMounts reports the files that were written on the local disk in place of a mirror, wherever the groups run.
+func (s *Prober) watchBelowMounts(node string, groups []resource.Group, exclude []string) {
+	var all []string
+	for _, g := range groups {
+		for _, r := range g.Resources {
+			if dir := r.Spec().FS.Dir; path.IsAbs(dir) {
+				all = append(all, path.Clean(dir))
+			}
+		}
+	}
+	dirs := slices.DeleteFunc(slices.Clone(all), func(dir string) bool { return needs.Within(path.Dir(dir), all...) || needs.Within(dir, exclude...) })
+	found := map[string]string{}
+	for ok := len(dirs) > 0; ok; ok = pace.Sleep(s.Loop.Context(), belowInterval) {
+		packages, busy := stamp.Packages("/")
+		if busy {
+			continue
+		}
+		var list []cluster.Trouble
+		for _, dir := range dirs {
+			if found[dir] = audit.WrittenBelow(dir, found[dir], packages); found[dir] != "" {
+				list = append(list, cluster.Trouble{Kind: "written_below_mount", Subject: path.Join(dir, services.StaleNote),
+					Text: wording.OneLine(path.Join(dir, found[dir])) + " was written on the local disk of " + node + " while its mirror was not mounted, so the service lacks it"})
+			}
+		}
+		s.Loop.Call(func() { s.belowMounts = list })
+	}
+}
