@@ -45,6 +45,19 @@ func resyncAfter(r *rig.Rig, fault string) {
 	r.B.Expect(standAlone, soon)
 }
 
+// splitBrain leaves both nodes StandAlone. By itself, only the node whose handler ends first is sure to become that.
+func splitBrain(r *rig.Rig, write string) {
+	r.A.Do("sh", "-ec", "drbdadm disconnect r0; "+writeBlock)
+	r.B.Do("sh", "-ec", "drbdadm adjust r0; drbdadm primary --force r0; "+write+"; drbdadm secondary r0")
+	r.A.Do("drbdadm", "connect", "r0")
+	r.Wait(soon, "a node has found the split brain", func() bool {
+		return r.A.Logged("Split-Brain detected but unresolved")+r.B.Logged("Split-Brain detected but unresolved") > 0
+	})
+	for _, n := range []*rig.Node{r.A, r.B} {
+		n.Do("drbdadm", "disconnect", "r0")
+	}
+}
+
 func TestFailedBootIsRepeated(t *testing.T) {
 	r := retrying(t)
 	bootWithTypo(r.B)
@@ -101,7 +114,7 @@ func TestConnectionIsRetriedIfNoHandlerHasRefused(t *testing.T) {
 
 func TestRetryDoesNotFollowASplitBrain(t *testing.T) {
 	r := retrying(t)
-	resyncAfter(r, "drbdadm primary --force r0 && "+writeBlock+" && drbdadm secondary r0")
+	splitBrain(r, writeBlock)
 	bootWithTypo(r.B)
 	r.B.Do("sh", "-c", repairConf)
 	r.B.Expect("WFConnection */* */*", soon)
@@ -116,8 +129,7 @@ func TestRetryDoesNotFollowASplitBrain(t *testing.T) {
 // The node whose handler ends second waits for a connection. That must not resolve the split brain.
 func TestRetryBesideASplitBrainKeepsBothCopies(t *testing.T) {
 	r := retrying(t)
-	resyncAfter(r, "drbdadm primary --force r0 && echo other | dd of=/dev/drbd0 bs=4k conv=sync,fsync && drbdadm secondary r0")
-	r.A.Do("drbdadm", "disconnect", "r0")
+	splitBrain(r, "echo other | dd of=/dev/drbd0 bs=4k conv=sync,fsync")
 	r.B.Do("sh", "-ec", editConf(`s/net {/handlers { split-brain "sleep 2"; } net {/`))
 	bootWithTypo(r.B)
 	r.B.Do("sh", "-c", repairConf)

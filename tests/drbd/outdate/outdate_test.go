@@ -13,7 +13,7 @@ const service = "serv-a drbddisk::r0 LabRsc::svc\n"
 
 // TestReplicationLinkCut: the Secondary becomes Outdated, with resource-and-stonith before
 // a write of the Primary is durable again; it cannot become Primary, and a service that is
-// sent there comes back. When the link is whole, all is well again.
+// sent there stays or comes back. When the link is whole, all is well again.
 func TestReplicationLinkCut(t *testing.T) {
 	for _, roles := range pair.Roles([2]string{"ours", "ours"}, [2]string{"ours", "real"}, [2]string{"real", "ours"}) {
 		t.Run(roles[0]+"+"+roles[1], func(t *testing.T) {
@@ -49,8 +49,12 @@ func TestReplicationLinkCut(t *testing.T) {
 			} else {
 				c.Must(c.A.Standby("all"))
 			}
-			c.logged(c.B, "Giving up resources due to failure of drbddisk::r0")
-			if roles[1] == "ours" {
+			if roles[0] == "ours" && roles[1] == "ours" { // serv-b knows that its copy is stale, so the service is not even stopped.
+				c.logged(c.B, "the switchover from serv-a is refused")
+			} else {
+				c.logged(c.B, "Giving up resources due to failure of drbddisk::r0")
+			}
+			if roles[0] == "real" {
 				c.logged(c.B, "r0 cannot become Primary here: its disk is Outdated, because the peer wrote data after the connection was lost")
 			}
 			c.Wait(limit, "the service is back on serv-a", func() bool { return c.A.Runs("svc") })
