@@ -161,10 +161,10 @@ func (h *heart) setPaused(paused bool, done cluster.Event) {
 	h.event(done)
 }
 
-// feedWatchdog follows heartbeatd/daemon/watchdog: the device counts whole seconds.
+// feedWatchdog follows heartbeatd/daemon/watchdog for softdog, which counts whole seconds.
 func (h *heart) feedWatchdog(within time.Duration) {
 	w, boot := h.m.w, h.m.boot
-	if w.init == nil || w.init.watchdog == 0 || h.disarmedBy == h.gen || within > 0 && within < watchdog.Shortest {
+	if w.init == nil || w.init.watchdog == 0 || h.disarmedBy == h.gen || within > 0 && within < second {
 		return
 	}
 	timeout := w.init.watchdog

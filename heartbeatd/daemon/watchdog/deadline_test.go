@@ -125,7 +125,7 @@ func TestARefusalIsStillReportedAfterMeasuring(t *testing.T) {
 }
 
 // Linux restarts the timer when the killed daemon's descriptor is closed.
-func TestAKilledDaemonDoesNotDelayTheReset(t *testing.T) {
+func TestAKilledDaemonDelaysTheResetByASecondAtMost(t *testing.T) {
 	const keepalive = 500 * time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
 		w := &timer{timeout: 60}
@@ -141,12 +141,12 @@ func TestAKilledDaemonDoesNotDelayTheReset(t *testing.T) {
 		w.identity, w.keepalive = softdog, keepalive
 		w.Measure()
 		deadline := time.Now().Add(7700 * time.Millisecond)
-		for ; time.Until(deadline) > 1500*time.Millisecond; time.Sleep(keepalive) {
+		for ; time.Until(deadline) > keepalive; time.Sleep(keepalive) {
 			if !w.resetAt.After(time.Now()) {
 				t.Errorf("a working node is reset %v before its deadline", deadline.Sub(w.resetAt))
 			}
 			w.feed(t, time.Until(deadline))
-			if late := w.resetAt.Add(time.Duration(w.timeout) * time.Second).Sub(deadline); late > 0 {
+			if late := w.resetAt.Add(time.Duration(w.timeout) * time.Second).Sub(deadline); late > time.Second || late > 0 && time.Until(deadline) >= 2*time.Second {
 				t.Errorf("a daemon that hangs %v before its deadline, and is killed, is reset up to %v late", time.Until(deadline), late)
 			}
 		}

@@ -191,10 +191,12 @@ func (d *Device) PetWithin(within time.Duration) {
 	if within > 0 {
 		seconds = min(seconds, int(within/d.resetAfter(1)))
 	}
+	shortest := d.Fixed()
 	if within > 0 && d.identity == softdog && d.keepalive > 0 {
-		seconds = min(seconds, KillSafe(within, d.keepalive))
+		// The shorter timeout must not reset a working node earlier, so it is fed until its last second.
+		seconds, shortest = min(seconds, KillSafe(within, d.keepalive)), time.Second
 	}
-	if seconds == 0 || within > 0 && within < d.Fixed() {
+	if seconds == 0 || within > 0 && within < shortest {
 		return // the last one runs out
 	}
 	// Without Measure, a driver that cannot go as short is no longer fed once the deadline has stopped moving and its timer ends in time.
