@@ -88,6 +88,7 @@ type Fence struct {
 	PeerWouldFence bool // The peer has reported that it fences after a delay, and no problem with its devices.
 
 	Delay                  time.Duration // stonith_delay
+	PeerLag                time.Duration // The peer notices the loss this much later, because this node had just started.
 	DeviceTime             time.Duration // The slower of the two nodes' devices needs this long to cut the power.
 	Rank                   Rank
 	CutOff                 bool      // This node lost its clients together with the peer, or lacks data.
@@ -207,7 +208,7 @@ func (f Fence) RaceDelay() time.Duration {
 	if f.Delay == 0 || f.DeviceTime == 0 {
 		return f.Delay
 	}
-	return max(f.Delay, f.DeviceTime+min(2*f.Keepalive, f.DeviceTime))
+	return max(f.Delay, f.DeviceTime+min(2*f.Keepalive, f.DeviceTime)+f.PeerLag)
 }
 
 // LeastLease returns the failover_lease in which a standby can ask the device, wait for its turn and fence. It is zero

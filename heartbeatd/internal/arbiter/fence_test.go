@@ -172,3 +172,14 @@ func TestPowerDecide(t *testing.T) {
 		}
 	}
 }
+
+// A node announces a longer deadtime in its first seconds, so its peer fences it later.
+func TestAStandbyThatHasJustStartedWaitsLongerForASlowDevice(t *testing.T) {
+	f := Fence{Delay: 5 * time.Second, Keepalive: time.Second / 2, DeviceTime: 8 * time.Second, PeerLag: 2 * time.Second}
+	if got := f.RaceDelay(); got != 11*time.Second {
+		t.Errorf("it waits %s", got)
+	}
+	if f.DeviceTime = time.Second; f.RaceDelay() != f.Delay {
+		t.Errorf("with a fast device, it waits %s", f.RaceDelay())
+	}
+}

@@ -46,6 +46,9 @@ func (f *Controller) FenceEvidence(p *roster.Peer) arbiter.Fence {
 	e.PeerWouldFence = p.FencesAfterDelay() && !t.Booting() &&
 		!slices.ContainsFunc(p.Report.Troubles, func(t model.Trouble) bool { return strings.HasPrefix(t.Kind, "fence_") })
 	e.Unreachable = t.CutOff && f.storage.LeaseResumesWrites() && !f.clientnet.LostAt(f.clientnet.RecentPing()).IsZero()
+	if !p.HeardAt.IsZero() && p.HeardAt.Before(f.clock.Started.Add(model.StartupTime+f.cfg.Keepalive)) {
+		e.PeerLag = max(f.cfg.Deadtime+model.StartupMargin-max(p.Deadtime, f.cfg.Deadtime), 0)
+	}
 	if op := p.Fence(); op != nil {
 		e.Requested, e.Reached = op.Since, op.Reached
 	}
