@@ -53,6 +53,8 @@ type loneWrites struct {
 	first time.Duration // A client got the first acknowledgement at this time.
 	known time.Duration // The daemon has run for noticeTime after such a write, and could have sent a message about it.
 	heard time.Duration // The peer's daemon then got one.
+
+	history int // The last of them belongs to this history of the data.
 }
 
 // acknowledged is X4. It is called when a client has got an acknowledgement.
@@ -66,6 +68,9 @@ func (w *World) acknowledged(s *service, durable bool) {
 		return
 	}
 	w.noteLoneWrite(s, durable)
+	if s.alone.history == o.alone.history { // The resync ended, but its source failed before both nodes were connected and idle.
+		o.alone = loneWrites{}
+	}
 	if o.alone.first == 0 || w.except("loneWritesUnheard", o.alone.heard == 0 || s.activeAt <= o.alone.heard && w.Now()-o.alone.heard < settleLimit) {
 		return
 	}
@@ -85,6 +90,7 @@ func (w *World) forgetLoneWrites(g int) {
 
 func (w *World) noteLoneWrite(s *service, durable bool) {
 	h, alone := s.m.heart, &s.alone
+	alone.history = s.pair.History(s.m.i)
 	if alone.first == 0 {
 		alone.first = w.Now()
 	}
