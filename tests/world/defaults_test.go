@@ -2,6 +2,7 @@ package world
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -175,5 +176,50 @@ func TestClassicActiveNodeBootsDuringASplitBrain(t *testing.T) {
 			a.reboot("its kernel is updated")
 			w.expectOn(60*second, a)
 		})
+	}
+}
+
+// The stop cannot demote the mirror, so the restarted drbdd is Primary again.
+func TestLoserOfAForkStaysBarredAfterAFailedDemotion(t *testing.T) {
+	c := Classic(1)
+	c.Serial = false
+	story(t, c, func(w *World, a, b *machine) {
+		w.inflict("isolate", b, 40*second)
+		w.wait(40 * second)
+		for i := 0; i < 10000 && b.services[0].fs.status(); i++ {
+			w.wait(time.Millisecond)
+		}
+		w.inflict("kill drbdd", b, 15*second)
+		w.expectOn(30*second, a)
+		if !w.pairs[0].State(b.i).Primary {
+			t.Error("the mirror was demoted")
+		}
+		w.inflict("break", a, forever)
+		w.expectOn(time.Minute)
+	})
+}
+
+func TestLegacyFailbackFollowsAFork(t *testing.T) {
+	c := Classic(1)
+	c.Failback, c.Serial = cluster.FailbackLegacy, false
+	story(t, c, func(w *World, a, b *machine) {
+		w.inflict("pause", a, 40*second)
+		w.expectOn(80*second, b)
+		w.pairs[0].GiveUp(a.i)
+		w.pairs[0].Nurse()
+		w.until(time.Minute, w.pairs[0].InSync)
+		w.expectOn(3*second, a)
+	})
+}
+
+// At the end of the pause, the new daemon still reads a connected mirror. It then ignores the peer's first reports about
+// its clients. The seed fixes the order in which the two daemons wake up.
+func TestDaemonThatStartsAfterAPauseGivesWay(t *testing.T) {
+	c := DrawClassic(1799167832)
+	if faults := fmt.Sprint(c.Faults); !strings.Contains(faults, "pause vm serv-a") || !strings.Contains(faults, "kill heartbeatd serv-a") {
+		t.Fatalf("the seed now has other faults: %s", faults)
+	}
+	if _, err := Run(c, nil); err != nil {
+		t.Error(err)
 	}
 }

@@ -24,18 +24,27 @@ const (
 	compared                // It is connected, and the peer has reported since that it knows.
 )
 
+// standing is the position of the local copy in the contest with the peer's copy.
+type standing uint8
+
+const (
+	contending   standing = iota
+	gaveWay               // It has lost with the present Use, which must not grow until the group has stopped.
+	stalePrimary          // It is stale, and the stop of the group has not demoted it.
+	stale
+)
+
 // Used is the use of one DRBD resource on both nodes.
 type Used struct {
 	Name, Group string
 	Own, Peer   arbiter.UseReport
-	Stale       bool
 	ApartAt     time.Time // The mirror was first seen disconnected at this time. It is zero otherwise.
 
 	contact   contact
+	standing  standing
 	diskless  bool
 	writes    bool      // It may have taken writes alone since the reading before the last one.
 	wasActive bool      // It has been Primary since the connection was lost.
-	gaveWay   bool      // This node has lost a contest with the present Use, which must not grow until the group has stopped.
 	clientsAt time.Time // The first client arrived at this time.
 	heldAt    time.Time // A peer that sends no UseField has held the group since this time.
 }
@@ -55,7 +64,10 @@ func NewUses(records Records) *Uses {
 	u := &Uses{store: store{stored: maps.Clone(records)}}
 	for _, name := range slices.Sorted(maps.Keys(records)) {
 		m := u.mirror(name)
-		m.Stale, m.Own.Use, m.wasActive = records[name].Bars(), records[name].Use(), records[name] != arbiter.Current
+		m.Own.Use, m.wasActive = records[name].Use(), records[name] != arbiter.Current
+		if records[name].Bars() {
+			m.standing = stale
+		}
 	}
 	return u
 }
@@ -86,7 +98,6 @@ func (m *Used) observe(now time.Time, volumes mirror.List) {
 		return
 	}
 	wasPrimary := m.Own.Primary
-	m.gaveWay = m.gaveWay && (wasPrimary || !volumes.Primary())
 	m.Own.Primary, m.diskless, m.writes = volumes.Primary(), volumes.Diskless(), false
 	switch {
 	case !some(mirror.MirrorView.Connected):
@@ -100,10 +111,18 @@ func (m *Used) observe(now time.Time, volumes mirror.List) {
 	case m.contact < met:
 		*m = Used{Name: m.Name, Group: m.Group, Own: arbiter.UseReport{Primary: m.Own.Primary}, contact: met}
 	}
-	if m.Stale && m.Own.Primary && m.contact < met { // The cluster does not promote a stale copy, so the operator has.
-		m.Stale, m.Own.Use, m.Peer = false, arbiter.Served, arbiter.UseReport{}
+	switch {
+	case m.standing == gaveWay && m.Own.Primary && !wasPrimary:
+		m.standing = contending
+	case m.standing == stalePrimary && !m.Own.Primary:
+		m.standing = stale
+	case m.standing == stale && m.Own.Primary && m.contact < met: // The cluster does not promote a stale copy, so the operator has.
+		m.standing, m.Own.Use, m.Peer = contending, arbiter.Served, arbiter.UseReport{}
 	}
 }
+
+// Stale reports whether the peer is known to have continued without this copy.
+func (m *Used) Stale() bool { return m.standing >= stalePrimary }
 
 // Surroundings is what the rest of the node knows about a mirror's group.
 type Surroundings struct {
@@ -119,7 +138,7 @@ type Surroundings struct {
 // Grow updates the own Use.
 func (m *Used) Grow(s Surroundings) {
 	switch {
-	case m.gaveWay && s.Runs, m.Stale:
+	case m.standing == gaveWay && s.Runs, m.Stale():
 	case !m.clientsAt.IsZero() && s.Runs && s.Now.Sub(m.clientsAt) >= arbiter.ServedAfter(s.Keepalive, m.Peer.Use > arbiter.Unused):
 		m.Own.Use = arbiter.Served
 	case !m.clientsAt.IsZero() && !s.Runs && m.Peer.Use == arbiter.Unused: // The group has stopped before any rival was heard.
@@ -143,34 +162,41 @@ func (m *Used) Judge(s Surroundings) (outdate bool) {
 	superseded := m.Peer.Supersedes(m.Own.Use) || !m.heldAt.IsZero() && s.HeldByOriginal.Sub(m.heldAt) >= s.Deadtime
 	switch {
 	case m.contact == compared && !superseded:
-		m.Stale = false
-	case superseded && !m.Own.Primary && !s.Runs:
-		m.Stale, m.Own.Use, m.gaveWay, m.clientsAt = true, arbiter.Unused, false, time.Time{}
+		m.standing = contending
+	case !superseded || s.Runs:
+	case !m.Own.Primary:
+		m.standing, m.Own.Use, m.clientsAt = stale, arbiter.Unused, time.Time{}
+	case m.standing == gaveWay:
+		m.standing, m.Own.Use, m.clientsAt = stalePrimary, arbiter.Unused, time.Time{}
 	}
-	outdate = m.Stale && m.contact == apart && !m.wasActive
+	outdate = m.Stale() && m.contact == apart && !m.wasActive
 	m.wasActive = m.wasActive || outdate
 	return outdate
 }
 
 // AwaitsClients reports whether the arrival of a client would change the Use.
 func (m *Used) AwaitsClients() bool {
-	return m.contact == apart && m.clientsAt.IsZero() && m.Own.Use < arbiter.Served && !m.Stale
+	return m.contact == apart && m.clientsAt.IsZero() && m.Own.Use < arbiter.Served && !m.Stale()
 }
 
 // ClientArrived notes traffic at a virtual IP of the mirror's group. Traffic during the stop does not reopen a contest that
 // the peer has won by its clients.
 func (m *Used) ClientArrived(now time.Time) {
-	if m.AwaitsClients() && (!m.gaveWay || m.Peer.Use < arbiter.Reached) {
+	if m.AwaitsClients() && (m.standing != gaveWay || m.Peer.Use < arbiter.Reached) {
 		m.clientsAt = now
 	}
 }
 
 // GiveWay freezes the Use. Otherwise the winner could see it grow, and give way too.
-func (m *Used) GiveWay() { m.gaveWay = m.contact == apart }
+func (m *Used) GiveWay() {
+	if m.standing == contending && m.contact < met {
+		m.standing = gaveWay
+	}
+}
 
 // Barred reports whether the cluster must not promote this copy. That begins before a queued start has been deferred.
 func (m *Used) Barred() bool {
-	return m.Stale || m.Peer.Supersedes(m.Own.Use) && !m.Own.Primary
+	return m.Stale() || m.Peer.Supersedes(m.Own.Use) && !m.Own.Primary
 }
 
 // MissesNewerDisk reports whether the missing local disk has writes that the peer lacks.
@@ -218,7 +244,7 @@ func (u *Uses) Receive(text string) {
 // PeerGone ends the advantage that a peer has from being Primary, unless this node has already given way to it.
 func (u *Uses) PeerGone() {
 	for _, m := range u.Mirrors {
-		m.Peer.Primary = m.Peer.Primary && m.gaveWay
+		m.Peer.Primary = m.Peer.Primary && m.standing == gaveWay
 	}
 }
 
@@ -226,7 +252,7 @@ func (u *Uses) PeerGone() {
 func (u *Uses) NextWrite(now time.Time) (Records, bool) {
 	records := Records{}
 	for _, m := range u.Mirrors {
-		if m.Stale {
+		if m.Stale() {
 			records[m.Name] = arbiter.Stale
 		} else if m.Own.Use > arbiter.Unused {
 			records[m.Name] = m.Own.Use.Record()

@@ -141,6 +141,18 @@ func (c *Policy) Publish() {
 	}
 }
 
+// settleForks repeats the contest if the peer's clients have become known after its last report. The peer has no reason
+// to send another, because it knows that it wins.
+func (c *Policy) settleForks() {
+	if !c.contested || c.life.InMaintenance() || !c.other.Stays() {
+		return
+	}
+	both := c.held & c.other.Claims.Holds.Swap()
+	if own, peers := c.storage.Clients(c.groupsOf(both)...); own < peers {
+		c.audit(c.other)
+	}
+}
+
 // failedHere reports whether a group of the class has failed to start on this node.
 func (c *Policy) failedHere(cl model.Class) bool {
 	for _, g := range c.groupsOf(cl) {
@@ -234,6 +246,7 @@ func (c *Policy) orphanTimers() {
 	if c.contested && c.quiet() && c.held&c.other.Claims.Holds.Swap() == model.HoldNone {
 		c.uncontested() // This node released last, so no report of the peer will follow.
 	}
+	c.settleForks()
 	c.completeAdopted()
 	if c.unowned() == model.HoldNone {
 		c.orphanAt = time.Time{}

@@ -49,6 +49,7 @@ type Policy struct {
 	other  *roster.Peer
 	stops  bool
 	asking map[int]time.Time // when to repeat each unanswered request for a group
+	behind map[int]bool      // requested groups whose mirrors are not in sync
 	giving map[int]bool      // groups being stopped for the peer
 	parted bool              // the peer returned from a partition while this node was in maintenance mode
 }
@@ -72,10 +73,14 @@ type Deps struct {
 func New(d Deps) *Policy {
 	return &Policy{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, reports: d.Reports,
 		votes: d.Votes, storage: d.Storage, failover: d.Failover, gate: d.Gate, out: d.Out,
-		other: d.Roster.Other(), asking: map[int]time.Time{}, giving: map[int]bool{}}
+		other: d.Roster.Other(), asking: map[int]time.Time{}, behind: map[int]bool{}, giving: map[int]bool{}}
 }
 
-const legacyAskAgain = 10 * time.Second
+const (
+	legacyAskAgain = 10 * time.Second
+	// afterResync is the time for the peer to notice the end of a resync, before which it refuses a request.
+	afterResync = 500 * time.Millisecond
+)
 
 // alone reports whether there is no peer, or the peer is known to run nothing.
 func (l *Policy) alone() bool {
@@ -117,6 +122,9 @@ func (l *Policy) askFor(g int) {
 		return
 	}
 	l.asking[g] = l.clock.Now.Add(legacyAskAgain)
+	if why, _ := l.storage.StaleCopy(g); why != "" && !l.groups.Here[g].State.Runs() {
+		return // Heartbeat 3.0.6 would stop a group that cannot start here.
+	}
 	if l.other.Status == model.StatusDead {
 		return // not fenced yet
 	}
@@ -253,6 +261,11 @@ func (l *Policy) giveWay(p *roster.Peer, groups []int) {
 	l.storage.GiveWay(groups...)
 	l.groups.Enqueue(model.Release, groups, false, func([]int) {
 		l.out.AnnounceGroups(l.groups.Running())
+		for _, g := range groups {
+			if l.operating() && l.cfg.Groups[g].Home == l.cfg.Node { // The failback follows when the local copy is usable.
+				l.askFor(g)
+			}
+		}
 	})
 }
 
@@ -276,8 +289,13 @@ func (l *Policy) Timers() {
 	l.settleForks()
 	for g := range l.cfg.Groups { // Map order must not decide anything.
 		at, ok := l.asking[g]
-		if ok && l.clock.Due(at) {
+		wasBehind := l.behind[g]
+		l.behind[g] = ok && !l.storage.Mirrors.Of(l.cfg.Layout, func(i int) bool { return i == g }).InSync()
+		switch {
+		case ok && l.clock.Due(at):
 			l.askFor(g)
+		case ok && wasBehind && !l.behind[g]:
+			l.asking[g] = l.clock.Now.Add(afterResync)
 		}
 	}
 }

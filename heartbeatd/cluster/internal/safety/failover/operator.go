@@ -84,6 +84,9 @@ func (f *Controller) OverrideCommands(p *roster.Peer, risk arbiter.Risk) (comman
 		switch t := f.storage.Evidence(m.Resource()).Tracking; {
 		case f.groups.MirrorIsIdle(m):
 		case f.storage.IsStale(m.Resource()), t != nil && (t.NeedsForce() || confirms && t.Disk == arbiter.NeverMet && !f.witness.Elected()):
+			if demote := "drbdadm secondary " + m.Resource(); m.Primary && f.storage.IsStale(m.Resource()) && !slices.Contains(commands, demote) {
+				commands = append(commands, demote) // Only a new promotion counts as the operator's choice.
+			}
 			command = "drbdadm primary --force " + m.Resource()
 		case !confirms && !undecided && m.AwaitsFencing():
 			command = "drbdadm resume-io " + m.Resource()

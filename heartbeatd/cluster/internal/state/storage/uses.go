@@ -95,11 +95,11 @@ func (st *State) judgeUses() {
 		return
 	}
 	for _, m := range st.Uses.Mirrors {
-		was := m.Stale
+		was := m.Stale()
 		if m.Judge(st.surroundings(m)) {
 			st.out.Outdate(m.Name)
 		}
-		if m.Stale && !was {
+		if m.Stale() && !was {
 			st.log.Warnf("the local copy of %s is out of date, because %s has continued without it", m.Name, st.roster.Other().Name)
 		}
 	}
@@ -136,7 +136,7 @@ func (st *State) awaitBootingPeer() {
 	}
 	for _, m := range st.Uses.Mirrors {
 		parted := func(v mirror.MirrorView) bool { return v.SplitBrain && v.Connection == "StandAlone" && !v.Primary }
-		if m.Stale && slices.ContainsFunc(st.Mirrors.OfResource(m.Name), parted) {
+		if m.Stale() && slices.ContainsFunc(st.Mirrors.OfResource(m.Name), parted) {
 			st.connectedAt = st.clock.Now
 			st.out.Connect(m.Name)
 		}
@@ -227,5 +227,5 @@ func (st *State) HasNews() bool {
 
 // IsStale reports whether the copy of a DRBD resource is barred without track_copies.
 func (st *State) IsStale(resource string) bool {
-	return st.Uses != nil && slices.ContainsFunc(st.Uses.Mirrors, func(m *copies.Used) bool { return m.Name == resource && m.Stale })
+	return st.Uses != nil && slices.ContainsFunc(st.Uses.Mirrors, func(m *copies.Used) bool { return m.Name == resource && m.Stale() })
 }
