@@ -89,7 +89,7 @@ func (r *resource) act(a replica.Action) {
 			v.lower, v.meta, v.index, v.options = "", "", "", nil
 			r.mu.Unlock()
 			r.s.save() // the next daemon must not attach a disk that has failed
-			go st.close()
+			v.closeDisk(st)
 		}
 	case replica.Emergency:
 		r.s.emergency.Act(a.Reason)

@@ -278,6 +278,7 @@ func (s *Server) down(ctx context.Context, r *resource) control.Answer {
 		return a
 	}
 	for _, v := range vols {
+		v.awaitClosed(ctx)
 		devnode.Unreserve(s.node(v))
 	}
 	r.mu.Lock()

@@ -32,6 +32,7 @@ func (s *Server) changeVolume(ctx context.Context, v *volume, q control.Request)
 		defer s.save()
 		v.evicted.Store(nil)
 		defer v.evicted.Store(nil) // The disk may fail before the core has the command.
+		defer v.awaitClosed(ctx)
 		return do(replica.DetachCmd{Vol: v.nr, Force: force})
 	case "primary":
 		was := v.primary()
@@ -161,6 +162,10 @@ func (s *Server) attachLocked(ctx context.Context, v *volume, q control.Request)
 	}
 	if err := st.where.save(st.index, st.meta.Info().Size, 0); err != nil {
 		s.logf(replica.Warn, v, "cannot record the location of the metadata: %v", err)
+	}
+	if err := v.checkFingerprint(st, &at); err != nil {
+		st.close()
+		return refused(control.ErrMetaIO, err.Error())
 	}
 	at.Vol = v.nr
 	if err := v.readFailure(&at); err != nil {

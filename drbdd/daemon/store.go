@@ -34,6 +34,7 @@ type store struct {
 	sums       *checksums       // nil without a state directory
 	index      metadata.Index
 	where      whereabouts
+	usable     int64 // This many bytes are available for data.
 	movedFrom  int64 // bytes of the disk when its metadata was put where the attach found it; 0: in its place
 
 	calls  *diskCall // the list of those under way; belongs to the loop
@@ -177,6 +178,7 @@ func (st *store) read(at *replica.Attach) error {
 	}
 	at.Backing = uint64(st.data.Info().Size) / 512
 	at.Usable = md.Layout.UsableSectors(at.Backing)
+	st.usable = int64(at.Usable) * 512 //nolint:gosec // It is less than the size of the disk.
 	if at.Options.Size != 0 && at.Usable < at.Options.Size {
 		return &storeError{code: control.ErrDiskTooSmall}
 	}

@@ -24,6 +24,9 @@ type Confirmation struct {
 	Counter uint64 // nanoseconds since 1970, or more if that is needed to make it grow
 }
 
+// BeforeAll is the Counter of a disk that was written directly.
+const BeforeAll = 1
+
 // Behind reports whether the disk is from before the peer's last confirmation. Disks that share no number may belong to
 // different mirrors, and are left to the UUIDs.
 func (c *Confirmations) Behind(peer *Confirmations) bool {

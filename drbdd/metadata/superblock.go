@@ -171,6 +171,16 @@ func (s *Superblock) Outdate() error {
 	return nil
 }
 
+// WrittenDirectly marks a disk that another program has written to. A drbdd peer takes it for reverted, and any other peer
+// gets a full bitmap. Its checksums and snapshots no longer match the data.
+func (s *Superblock) WrittenDirectly() {
+	s.Flags = s.Flags&^WasUpToDate | FullSync
+	s.ChecksumToken, s.Seal = 0, Seal{}
+	if s.Confirmations.Own.Disk != 0 {
+		s.Confirmations.Own.Counter = BeforeAll
+	}
+}
+
 // Invalidate marks the data as unusable until a full sync from the peer.
 func (s *Superblock) Invalidate() {
 	s.Flags = s.Flags&^(Consistent|WasUpToDate) | FullSync

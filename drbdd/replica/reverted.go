@@ -72,6 +72,10 @@ func (v *volume) findReverted(in *gi.Input, ps state.State) {
 
 func (v *volume) logReverted(whose string, has, confirmed metadata.Confirmation) {
 	when := func(c metadata.Confirmation) string { return time.Unix(0, int64(c.Counter)).UTC().Format(time.RFC3339) }
+	if has.Counter == metadata.BeforeAll {
+		v.logf(Warn, "%s disk was written directly, and is treated like one that was reverted to an earlier state", whose)
+		return
+	}
 	if has.Disk != confirmed.Disk {
 		v.logf(Warn, "%s disk was reverted to an earlier state: it is an image of the other node's disk or of a replaced one, from %s or later", whose, when(has))
 		return

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"strings"
 	"testing"
 
 	"example.org/classicha.git/tests/drbd/rig"
@@ -59,5 +60,54 @@ func TestRevertedDisk(t *testing.T) {
 	r.A.Expect(secondaries, syncLimit)
 	if content(r, r.A) != newest || content(r, r.B) != newest {
 		t.Error("the newer data has not survived")
+	}
+}
+
+// TestDiskThatWasWrittenDirectly changes the first block of a detached disk, as a mount does.
+func TestDiskThatWasWrittenDirectly(t *testing.T) {
+	need(t)
+	t.Parallel()
+	r := synced(t, rig.Options{Disks: rig.FileDisks(16 * mib), Conf: conf("connect-int 1;", "")})
+	write := func() {
+		r.A.Do("dd", "if=/dev/urandom", "of=/dev/drbd0", "bs=1M", "count=2", "oflag=direct", "conv=fsync", "status=none")
+	}
+	stray := func() {
+		r.A.Do("drbdadm", "down", "r0")
+		for _, at := range []int64{0, 5 * mib} {
+			_, err := r.A.Disks["sda1"].(*rig.FileDisk).WriteAt([]byte(strings.Repeat("stray...", 512)), at)
+			r.Must(err)
+		}
+		r.A.Do("drbdadm", "up", "r0")
+	}
+	write()
+	want := content(r, r.B)
+
+	r.Step("the peer has all data, and restores the disk")
+	stray()
+	r.A.Expect(secondaries, syncLimit)
+	if content(r, r.A) != want || content(r, r.B) != want {
+		t.Fatal("serv-a has not been resynchronized from serv-b")
+	}
+
+	r.Step("the disk has writes that the peer lacks, so the operator decides")
+	r.B.Do("drbdadm", "disconnect", "r0")
+	r.A.Do("drbdadm", "primary", "r0")
+	write()
+	stray()
+	r.A.Fails(17, nil, "drbdadm", "primary", "r0")
+	r.B.Do("drbdadm", "connect", "r0")
+	if r.A.LoggedInTheEnd("Split-Brain detected") == 0 || content(r, r.B) != want {
+		t.Fatal("there is no split brain")
+	}
+	r.A.Run("drbdadm", "disconnect", "--force", "r0")
+	r.B.Run("drbdadm", "disconnect", "--force", "r0")
+	r.A.Do("drbdadm", "primary", "--force", "r0")
+	r.A.Do("drbdadm", "secondary", "r0")
+	want = content(r, r.A)
+	r.A.Do("drbdadm", "connect", "r0")
+	r.B.Do("drbdadm", "connect", "--discard-my-data", "r0")
+	r.A.Expect(secondaries, syncLimit)
+	if content(r, r.A) != want || content(r, r.B) != want {
+		t.Error("the chosen data has not survived")
 	}
 }
