@@ -86,6 +86,11 @@ END
 		import --change 'ENV NEW=1' - localhost/box:1; C start; [ "$($ENGINE image inspect -f '{{.Id}}' localhost/box:1)" = "$old" ]; C status
 		sed -i s/box:1/box:2/ compose.yaml; C check || :`,
 		[]string{"saved localhost/box:1", "loading /srv/my app/compose.images.tar", "Running OK", "image localhost/box:2 is missing"}},
+	{"files outside the mounts", `single ''; put() { C start >/dev/null; $ENGINE exec $($ENGINE ps -q) sh -c "$1"; }
+		put 'busybox mkdir -p /tmp /empty; echo x >/tmp/a; echo x >/app.log'; C stop; count
+		for n in 1 2 3 4 5 6; do put "echo order-$n >/orders"; C stop; done; C status || :; C check; C start; C status; C stop
+		for kept in $($ENGINE ps -a --format '{{.Names}}' | sort); do $ENGINE cp $kept:/orders - | tar -xO; $ENGINE rm $kept >/dev/null; done | xargs`,
+		[]string{"containers: 0.", "is stopped and kept", "Resource is stopped", "Running OK", "order-1 order-2 order-3 order-4 order-6"}},
 	{"started by hand", `single '    restart: always'; $TOOL up -d >/dev/null 2>&1; C status || :; C check || :; C start; C status; count`,
 		[]string{"started outside the cluster", "at boot", "Running OK", "containers: 1."}},
 	{"same project name", `mkdir -p "/opt/my app"; cp compose.yaml "/opt/my app"; (dir="/opt/my app"; C start || C stop); C status`,

@@ -26,6 +26,9 @@ ps*) [ ! -e state ] || echo c1 ;;
 		"HostConfig": {"RestartPolicy": {"Name": "%s"}},
 		"Config": {"Healthcheck": {"Test": ["CMD", "true"]}, "Labels": {"com.docker.compose.project": "myapp", "com.docker.compose.service": "web", %s}}}]' \
 		"$state" "$health" "$(cat mounts)" "$(cat policy)" "$(cat labels)" ;;
+"container diff"*) [ ! -e diff ] || cat diff ;;
+commit*) [ ! -e full ] && echo sha256:cc ;;
+create*) echo "$@" >kept ;;
 "volume inspect"*) cat volume ;;
 "image inspect"*) cat image ;;
 save*) cp image "$3" ;;
@@ -65,6 +68,7 @@ func TestCompose(t *testing.T) {
 	for name, test := range map[string]func(*testing.T){
 		"cycle": composeCycle, "health": composeHealth, "stop": composeStop, "engine": composeEngine,
 		"by hand": composeByHand, "data": composeData, "images": composeImages, "arguments": composeArguments,
+		"stray files": composeStrayFiles,
 	} {
 		t.Run(name, func(t *testing.T) {
 			resetCompose(t)
@@ -212,6 +216,23 @@ func composeData(t *testing.T) {
 		"mounts", volume+`, {"Type": "bind", "Source": "/etc/ssl"}, {"Type": "bind", "Source": "/etc/localtime", "RW": true},
 			{"Type": "bind", "Source": "/var/cache", "Destination": "/cache", "RW": true}`)
 	run(t, "Compose", link, "start").ok(t)
+}
+
+func composeStrayFiles(t *testing.T) {
+	composeDo(t, "start").ok(t)
+	setEngine(t, "diff", "C /data\nA /data/notes.db")
+	composeDo(t, "stop").ok(t)
+	status(t, false, "Compose", project)
+	setEngine(t, "full", "")
+	composeDo(t, "start").fails(t, "cannot be copied")
+	if state := read("/run/engine/state"); state != "exited\n" {
+		t.Fatalf("the container with the file is now %q", state)
+	}
+	command(t, "rm", "/run/engine/full")
+	composeDo(t, "start").ok(t)
+	if kept := read("/run/engine/kept"); !strings.Contains(kept, "heartbeat.kept-file=/data/notes.db") || !strings.HasSuffix(kept, " sha256:cc\n") {
+		t.Errorf("the copy was created with %q", kept)
+	}
 }
 
 func composeImages(t *testing.T) {

@@ -45,6 +45,7 @@ type Prober struct {
 	running     map[*proof.Probe]context.CancelFunc
 	troubles    []cluster.Trouble
 	belowMounts []cluster.Trouble
+	containers  []cluster.Trouble
 	shutDown    []string // This node has notes about the XFS on these mount points.
 }
 
@@ -80,6 +81,7 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 		s.Loop.Go(func() { s.watchBonds(node, plan.Exclude) })
 		s.Loop.Go(func() { s.watchSetup(groups) })
 		s.Loop.Go(func() { s.watchBelowMounts(node, groups, plan.Exclude) })
+		s.Loop.Go(func() { s.watchContainers(node, groups) })
 	}
 	return s.host
 }
@@ -133,7 +135,7 @@ func (s *Prober) Report(now time.Time) {
 func (s *Prober) reportFindings() {
 	list := s.tracker.Troubles()
 	if s.tracker.Current() {
-		list = append(list, s.belowMounts...)
+		list = slices.Concat(list, s.belowMounts, s.containers)
 	}
 	for _, dir := range s.shutDown {
 		if t, shown := s.tracker.ShutDown(dir, fsdamage.NoteFile(s.host.ShutdownNotes, dir)); shown {

@@ -67,7 +67,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	case "start":
 		err = a.start(ctx)
 	case "stop":
-		err = a.stop(ctx)
+		err = a.stop(ctx, toStop)
 	case "check":
 		err = a.check(ctx)
 	case "save":

@@ -23,7 +23,7 @@ const (
 const (
 	labelResource = "heartbeat.resource"   // set by a start: the path of the resource
 	labelOneShot  = "heartbeat.oneshot"    // set by the user: "true" if the service runs to completion
-	labelLocal    = "heartbeat.local-data" // set by the user: mount targets whose data need not survive a failover
+	labelLocal    = "heartbeat.local-data" // set by the user: paths in the container whose data need not survive a failover
 )
 
 // container is the part of "container inspect" that Podman and Docker have in common.
@@ -32,6 +32,8 @@ type container struct {
 	lost   bool // The engine calls it running, but its process has ended.
 
 	ID, Name string
+	Image    string
+	Created  time.Time
 	Pod      string // the ID; only Podman has pods
 	State    struct {
 		Status      string
@@ -49,6 +51,8 @@ type container struct {
 	}
 	HostConfig struct{ RestartPolicy struct{ Name string } }
 	Mounts     []mount
+	// UpperDir has what the container has written. Only the storage drivers for overlayfs report it.
+	GraphDriver struct{ Data struct{ UpperDir string } }
 }
 
 type healthState struct {

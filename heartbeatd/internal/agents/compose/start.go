@@ -41,7 +41,7 @@ func (a *agent) start(ctx context.Context) error {
 		return err
 	}
 	// Containers from before a power cut or from a start by hand may have old settings, and may use a bare mount point.
-	if err := a.stop(ctx); err != nil {
+	if err := a.stop(ctx, toStart); err != nil {
 		return err
 	}
 	r := &record{Engine: e, Services: p.services}

@@ -124,9 +124,8 @@ func isMounted(dir string) bool {
 func (s storage) checkData(ctx context.Context, containers []container) error {
 	var list []error
 	for _, c := range containers {
-		accepted := strings.FieldsFunc(c.Config.Labels[labelLocal], func(r rune) bool { return r == ',' })
 		for _, m := range c.Mounts {
-			if !m.RW || slices.ContainsFunc(accepted, func(t string) bool { return filepath.Clean(strings.TrimSpace(t)) == filepath.Clean(m.Destination) }) {
+			if !m.RW || c.accepts(m.Destination) {
 				continue
 			}
 			if err := s.checkMount(ctx, c, m); err != nil {

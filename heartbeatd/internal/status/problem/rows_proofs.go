@@ -116,6 +116,17 @@ A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic f
 		Manual: "A file in a mount point was written after the verbs had marked its contents as stale, and not during a run of the package manager.",
 	},
 	{
+		Kind: "container_has_local_data", Severity: Warning, Traits: Advisory | Foresight, Runbook: "data-in-a-container",
+		Next: []Step{{Text: `Copy the directory out of the container with "podman cp" or "docker cp", mount it from the mirror in the Compose file, and restart the group`},
+			{Text: "If the file may be lost, list its directory in the service's label heartbeat.local-data instead"}},
+		Manual: "A container of a Compose project has written a file outside its mounts that is no log, cache or temporary file.",
+	},
+	{
+		Kind: "container_kept", Severity: Warning, Traits: Advisory | Foresight, Runbook: "data-in-a-container",
+		Next:   []Step{{Text: `On {node}, copy what you need with "podman cp" or "docker cp", and then remove the container {subject}`}},
+		Manual: "A stop has kept such a container.",
+	},
+	{
 		Kind: "sync_writes_missing", Severity: Warning, Alert: Silent, Traits: OwnWords | Advisory | Foresight | Shared | Standing, Runbook: "writes-are-not-durable",
 		Next: []Step{{Text: "To make the writes there synchronous, run", Command: "hb tune"},
 			{Text: `If the service syncs by itself, add "sync_writes no {subject}" to haext.cf instead`}},

@@ -1,0 +1,59 @@
+package proofs
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/agents/compose"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/pace"
+	"example.org/classicha.git/internal/wording"
+)
+
+const (
+	containerInterval = 20 * time.Second
+	containerLimit    = 5 * time.Minute
+	// containerRest is the pause after a survey as a multiple of its duration, because an engine may read whole images.
+	containerRest = 30
+)
+
+// watchContainers reports the containers on this node that have data outside their mounts, wherever the groups run.
+func (s *Prober) watchContainers(node string, groups []resource.Group) {
+	var projects [][]string
+	for _, g := range groups {
+		for _, r := range g.Resources {
+			if r.Script == catalog.Compose && len(r.Args) > 0 {
+				projects = append(projects, r.Args)
+			}
+		}
+	}
+	found := make([][]cluster.Trouble, len(projects))
+	for pause := time.Duration(0); len(projects) > 0 && pace.Sleep(s.Loop.Context(), pause); {
+		began := time.Now()
+		for i, args := range projects {
+			ctx, cancel := context.WithTimeout(s.Loop.Context(), containerLimit)
+			if list, err := compose.Survey(ctx, args); err == nil || len(list) > 0 { // The resource's own check reports an engine that fails.
+				found[i] = containerTroubles(node, list)
+			}
+			cancel()
+		}
+		list := slices.Concat(found...)
+		s.Loop.Call(func() { s.containers = list })
+		pause = min(max(containerInterval, containerRest*time.Since(began)), 3*containerLimit)
+	}
+}
+
+func containerTroubles(node string, findings []compose.Finding) (list []cluster.Trouble) {
+	for _, f := range findings {
+		kind, format := "container_has_local_data", "%s container %s on %s has written %s outside its mounts, so a restart or a failover leaves that file behind"
+		if f.Kept {
+			kind, format = "container_kept", "the stopped %s container %s on %s has files that the service lacks, such as %s"
+		}
+		list = append(list, cluster.Trouble{Kind: kind, Subject: f.Container, Text: fmt.Sprintf(format, f.Engine, f.Container, node, wording.OneLine(f.File))})
+	}
+	return list
+}
