@@ -294,7 +294,7 @@ func FuzzServiceConfigurations(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, parse := range []syntax{parsePostgres, parseRedis, parseCyrus, webSyntax("/etc", webDirective), webSyntax("/etc", webStartDirective), mysqlSyntax(".x")} {
+		for _, parse := range []syntax{parsePostgres, parseRedis, parseCyrus, parseMosquitto, webSyntax("/etc", webDirective), webSyntax("/etc", webStartDirective), mysqlSyntax(".x")} {
 			parse(text, func(name, value string) {
 				if len(value) > len(text) {
 					t.Errorf("%s has the value %q, which is longer than the file", name, value)

@@ -25,7 +25,7 @@ func (h *Host) Instance(word string) Instance {
 	return Instance{Row: s.stock, Unit: s.unit, Name: s.instance, audit: a, service: s}
 }
 
-// Settings reads the configuration of MariaDB, Redis or Cyrus. It returns the value of each setting, and the file or unit that sets it.
+// Settings reads the configuration of MariaDB, Redis, Cyrus or Mosquitto. It returns the value of each setting, and the file or unit that sets it.
 func (i Instance) Settings() (values, sources map[string]string) {
 	conf, _ := i.audit.settings(i.service)
 	values, sources = map[string]string{}, map[string]string{}
@@ -46,6 +46,8 @@ func (a *audit) settings(s service) (settings, error) {
 		return a.redisSettings(s)
 	case s.is("cyrus"):
 		return a.cyrusSettings(s)
+	case s.is("mosquitto"):
+		return a.mosquittoSettings()
 	}
 	return settings{}, errUnknownService
 }
@@ -55,6 +57,8 @@ func (a *audit) preparation(s service) string {
 	case err != nil:
 	case s.is("mariadb") && !a.isOracle(s) && conf.values[IgnoresLostFound].file == "":
 		return "make MariaDB ignore the directory lost+found"
+	case s.is("mosquitto") && conf.is("persistence", "true") && conf.values["autosave_interval"].file == "":
+		return "make Mosquitto save after each change"
 	case s.is("redis") && !conf.isRedisCache():
 		if !conf.is("appendonly", "yes") || !conf.is("appendfsync", "always") || conf.is("no-appendfsync-on-rewrite", "yes") || a.lacksAppendOnlyFile(s, &conf) {
 			return "make " + strings.ToUpper(s.stock.Account[:1]) + s.stock.Account[1:] + " write each change to an append-only file"

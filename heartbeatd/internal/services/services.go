@@ -164,6 +164,10 @@ var table = []Service{
 		Listen: `Valkey needs "bind * -::*" and "requirepass PASSWORD" in valkey.conf`,
 	},
 	{
+		Name: "mosquitto", Account: "mosquitto", Units: []string{"mosquitto"},
+		Data: []string{"/var/lib/mosquitto"}, Config: []string{"/etc/mosquitto"}, Process: "mosquitto",
+	},
+	{
 		Name: "cyrus", Account: "cyrus", Syncs: true, Units: []string{"cyrus-imapd"},
 		Data:       []string{"/var/lib/cyrus", "/var/spool/cyrus", "/var/spool/sieve"},
 		Config:     []string{"/etc/imapd.conf", "/etc/cyrus.conf"},

@@ -29,6 +29,6 @@ func Buffering(resource string) string {
 	if name, _ := split(resource); name != "mosquitto" {
 		return ""
 	}
-	return `Mosquitto keeps acknowledged messages in memory, and by default saves them every 30 minutes, so a crash loses them whatever the mirror does. ` +
-		`With "autosave_on_changes true" and "autosave_interval 1" in mosquitto.conf, it loses only those of the last moment.`
+	return `Mosquitto acknowledges a message before it saves it, so a crash can lose the messages since its last save. Unless its configuration sets autosave_interval, ` +
+		`it will save after each change, which is slow with long queues. Without "persistence true", it saves nothing.`
 }

@@ -27,14 +27,14 @@ func isStore(dir *os.File) bool {
 	return slices.ContainsFunc(storeSigns, func(names []string) bool { return !slices.ContainsFunc(names, lacks) })
 }
 
-// onlySQLite reports whether a directory has a SQLite database, and nothing but such databases and their journals.
-// SQLite syncs those, but not the directory after it has committed by deleting a journal.
-func onlySQLite(dir *os.File) bool {
+// onlySyncedFiles reports whether a directory has a database of SQLite or Mosquitto, and nothing but such databases and
+// their journals. Both sync those, but not the directory after they have committed by deleting or renaming a file.
+func onlySyncedFiles(dir *os.File) bool {
 	databases, entries := 0, readDir(dir, surveyLimit)
 	for _, e := range entries {
 		switch suffix := e.Name()[strings.LastIndexByte(e.Name(), '-')+1:]; {
 		case e.Name() == "lost+found", suffix != e.Name() && slices.Contains([]string{"journal", "wal", "shm"}, suffix):
-		case e.Type().IsRegular() && isSQLite(dir, e.Name()):
+		case e.Type().IsRegular() && (strings.TrimSuffix(e.Name(), ".new") == "mosquitto.db" || isSQLite(dir, e.Name())):
 			databases++
 		default:
 			return false

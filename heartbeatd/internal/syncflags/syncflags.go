@@ -70,7 +70,7 @@ func (t *tree) apply(sync bool) error {
 	switch {
 	case !sync, isStore(top):
 		want = 0
-	case has&syncFlag == 0 && onlySQLite(top): // Once it has had other files, it may get more.
+	case has&syncFlag == 0 && onlySyncedFiles(top): // Once it has had other files, it may get more.
 		if want = dirSyncFlag; t.xfs {
 			return nil
 		}

@@ -80,4 +80,6 @@ func TestSQLiteGetsOnlyWhatItsCommitNeeds(t *testing.T) {
 	v.apply("notes=S notes/upload=S", "yes notes")
 	v.sh(`rm notes/upload`)
 	v.apply("notes=S", "yes notes")
+	v.sh(`mkdir broker; touch broker/mosquitto.db`)
+	v.apply("broker=D broker/mosquitto.db=", "yes broker")
 }

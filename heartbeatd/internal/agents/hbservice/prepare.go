@@ -15,6 +15,12 @@ import (
 	"example.org/classicha.git/internal/infile"
 )
 
+const saveEachChange = `
+# A failover would otherwise lose the messages of up to 30 minutes.
+autosave_on_changes true
+autosave_interval 1
+`
+
 // prepare does what the layout of a service announces. It can be interrupted and repeated.
 func prepare(ctx context.Context, host *audit.Host, word string) (err error) {
 	in := host.Instance(word)
@@ -24,6 +30,9 @@ func prepare(ctx context.Context, host *audit.Host, word string) (err error) {
 		return nil
 	case in.Row.Name == "redis":
 		err = prepareRedis(ctx, host, in)
+	case in.Row.Name == "mosquitto":
+		_, sources := in.Settings()
+		err = editFile(host.Root+sources["persistence"], func(text string) string { return text + saveEachChange })
 	default:
 		err = prepareMySQL(host.Root, in)
 	}

@@ -62,3 +62,19 @@ func TestPrepareRedisEditsOnlyAfterASuccessfulRewrite(t *testing.T) {
 		}
 	}
 }
+
+func TestPrepareMosquittoRespectsAChosenInterval(t *testing.T) {
+	const stock = "persistence true\n#autosave_interval 1800\ninclude_dir /etc/mosquitto/conf.d"
+	for own, want := range map[string]string{"listener 1883\n": stock + saveEachChange, "autosave_interval 60\n": stock, "persistence false\n": stock} {
+		host := &audit.Host{Root: t.TempDir()}
+		file := host.Root + "/etc/mosquitto/mosquitto.conf"
+		put(t, file, stock)
+		put(t, host.Root+"/etc/mosquitto/conf.d/own.conf", own)
+		for range 2 {
+			must(t, prepare(t.Context(), host, "mosquitto"))
+		}
+		if got, _ := os.ReadFile(file); string(got) != want { //nolint:gosec // It is the test's own file.
+			t.Errorf("beside %q, the file is %q", own, got)
+		}
+	}
+}

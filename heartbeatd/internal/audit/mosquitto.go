@@ -1,0 +1,23 @@
+package audit
+
+import (
+	"path"
+	"strings"
+)
+
+func (a *audit) mosquittoSettings() (conf settings, err error) {
+	err = a.load(&conf, "/etc/mosquitto/mosquitto.conf", parseMosquitto)
+	return conf, err
+}
+
+func parseMosquitto(text string, set func(name, value string), include func(pattern string)) {
+	for line := range strings.Lines(text) {
+		switch words := strings.Fields(line); {
+		case len(words) < 2:
+		case words[0] == "include_dir":
+			include(path.Join(words[1], "*.conf"))
+		default:
+			set(words[0], words[1])
+		}
+	}
+}
