@@ -31,6 +31,7 @@ type confirmer struct {
 	waiting  func()       // for the reply to the last round
 
 	splitBy     string // see VolumeView.Reverted
+	direct      bool   // see VolumeView.WrittenDirectly
 	behindShell bool   // the shell has stored a later counter than the disk has
 
 	// The mirrored writes since the peer's last confirmation, and those before it, which may have been in flight then.

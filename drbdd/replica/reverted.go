@@ -125,6 +125,7 @@ func (v *volume) noteReverted(in *gi.Input, d gi.Decision) {
 // changed since the peer's state. Without bits it would look like the copy that can be discarded at no cost.
 func (b *backing) splitByRevert(in *gi.Input) {
 	b.v.r.changes++
+	b.confirmer.direct = b.meta.Confirmations().Own.Counter == metadata.BeforeAll || b.v.peer.confirmations.Own.Counter == metadata.BeforeAll
 	switch {
 	case in.SelfReverted == gi.NotReverted:
 		b.confirmer.splitBy = "peer"

@@ -66,7 +66,9 @@ type VolumeView struct {
 	// Reverted is "local", "peer" or "both" if the last handshake has ended in a split brain because that disk was reverted
 	// to an earlier state. The UUIDs need not show such a split brain.
 	Reverted string `json:",omitempty"`
-	Progress *Progress
+	// WrittenDirectly is set if one of those disks was in fact written past the mirror, and so has lost no write.
+	WrittenDirectly bool `json:",omitempty"`
+	Progress        *Progress
 	// ALSuspended, NetCongested and so on are the flags 5 and 6 of /proc/drbd.
 	DiskCongested, NetCongested, ALCongested, ALSuspended bool
 	// WriteOrdering is 'f' flush, 'd' drain, 'n' none.

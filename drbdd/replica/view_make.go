@@ -39,7 +39,7 @@ func (v *volume) view() VolumeView {
 		w.OOS, w.Undecided = b.meta.Bitmap().Count()+withoutBit, waiting
 		w.Degraded, w.PeerWasOutdated = b.degraded, b.attachPdsk == wire.Outdated
 		w.Media, w.Scrub = b.media.view(), b.scrub.view()
-		w.Reverted = b.confirmer.splitBy
+		w.Reverted, w.WrittenDirectly = b.confirmer.splitBy, b.confirmer.splitBy != "" && b.confirmer.direct
 		w.ALSuspended = !b.opts.ALUpdates
 		w.CanDiscard = v.noDiscards() == ""
 		if !b.opts.Flushes {

@@ -127,7 +127,7 @@ esac 2>/dev/null`)
 		{"20", "", "", "", ""}, // drbdd is being started again
 		{"10", "Unconfigured", "Unconfigured", "Unconfigured", ""},
 		// Nobody has good data.
-		{"17", "Secondary/Unknown", "WFConnection", "Outdated/DUnknown", "r0 cannot become Primary here: its disk is Outdated, because the peer wrote data after the connection was lost, and the peer cannot be reached (connection WFConnection, disks Outdated/DUnknown). Start the peer"},
+		{"17", "Secondary/Unknown", "WFConnection", "Outdated/DUnknown", "r0 cannot become Primary here: its disk is Outdated, because the peer wrote data after the connection was lost or the disk was written directly, and the peer cannot be reached (connection WFConnection, disks Outdated/DUnknown). Start the peer"},
 		{"17", "Secondary/Unknown", "StandAlone", "Inconsistent/DUnknown", "its disk is Inconsistent"},
 		{"17", "Secondary/Secondary", "Connected", "Inconsistent/Inconsistent", "its disk is Inconsistent"},
 		{"16", "Secondary/Unknown", "WFConnection", "Diskless/DUnknown", "it has no disk, and no peer that has one can be reached"},

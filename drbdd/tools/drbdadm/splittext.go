@@ -139,11 +139,19 @@ func (s *split) foundReverted() {
 	reverted, newer := this, s.peer
 	switch s.v.Reverted {
 	case "both":
-		s.line("%s: SPLIT BRAIN: both disks were reverted to earlier states or one is an image of the other, and each may have writes that the other lacks.", s.name)
+		cause := "both disks were reverted to earlier states or one is an image of the other"
+		if s.v.WrittenDirectly {
+			cause = "both disks were written directly or reverted"
+		}
+		s.line("%s: SPLIT BRAIN: %s, and each may have writes that the other lacks.", s.name, cause)
 		s.line("  Run drbdadm connect --discard-my-data %s on the node whose data is to be overwritten, and drbdadm connect %[1]s on its peer.", s.res)
 		return
 	case "peer":
 		reverted, newer = newer, reverted
+	}
+	if s.v.WrittenDirectly {
+		s.foundWritten(reverted, newer, reverted == this)
+		return
 	}
 	s.line("%s: SPLIT BRAIN: the disk of %s was reverted to an earlier state, and may have writes that %s lacks.", s.name, reverted, newer)
 	s.line("  Only %s has what was written between that state and the revert. The resync copies the whole disk.", newer)
@@ -153,6 +161,22 @@ func (s *split) foundReverted() {
 	}
 	s.way(reverted, newer, blocks, reverted == this)
 	s.line("  To keep the reverted data instead and lose those writes, exchange the two nodes in these commands.")
+}
+
+// foundWritten reports a disk that was written directly while it had writes that the untouched disk lacks.
+func (s *split) foundWritten(written, untouched string, here bool) {
+	s.line("%s: SPLIT BRAIN: the disk of %s was written directly, past the mirror, and it alone has the last writes of its services.", s.name, written)
+	known, uuid := !here, s.v.UUIDs.Bitmap
+	if p := s.said.Peer; here && p != nil {
+		known, uuid = true, p.UUIDs.Bitmap
+	}
+	if known && uuid == 0 {
+		s.line("  %s has older data and no writes of its own. To lose no write, keep the disk of %s.", untouched, written)
+	} else {
+		s.line("  %s may have writes of its own too, which the following commands discard.", untouched)
+	}
+	s.way(untouched, written, s.v.OOS, !here)
+	s.line("  If the direct write has damaged the data, exchange the two nodes in these commands. That loses the last writes of %s.", written)
 }
 
 // way is how one copy is given up.

@@ -101,8 +101,9 @@ func TestDiskThatWasWrittenDirectly(t *testing.T) {
 	}
 	r.A.Run("drbdadm", "disconnect", "--force", "r0")
 	r.B.Run("drbdadm", "disconnect", "--force", "r0")
-	r.A.Do("drbdadm", "primary", "--force", "r0")
-	r.A.Do("drbdadm", "secondary", "r0")
+	for _, n := range []*rig.Node{r.A, r.B} {
+		n.Fails(3, []string{"was written directly", "To lose no write, keep the disk of serv-a", "KiB changed on serv-b"}, "drbdadm", "split-brain", "r0")
+	}
 	want = content(r, r.A)
 	r.A.Do("drbdadm", "connect", "r0")
 	r.B.Do("drbdadm", "connect", "--discard-my-data", "r0")
