@@ -30,12 +30,7 @@ func TestScrubRepairsBothDisks(t *testing.T) {
 	r.A.Do("drbdadm", "secondary", "r0")
 	want := content(r, r.A)
 	for _, restart := range []func(){
-		func() {
-			old := r.A.Daemon()
-			r.A.Start("--reexec")
-			r.Wait(soon, "another process serves", func() bool { p := r.A.Daemon(); return p != 0 && p != old })
-			r.A.Answers()
-		},
+		r.A.Reexec,
 		func() { r.A.Do("sh", "-ec", "drbdadm down r0; drbdadm up r0") },
 	} {
 		restart()

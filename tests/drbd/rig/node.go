@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -116,6 +117,17 @@ func (n *Node) Start(words ...string) {
 	if r := n.Run("sh", "-c", env+"( exec "+n.DaemonCommand(words...)+" </dev/null >>/var/log/drbdd.out 2>&1 ) &"); r.Code != 0 {
 		n.r.Fatalf("%s: start drbdd: %s", n.Name(), r.Out)
 	}
+	n.Answers()
+}
+
+// Reexec replaces drbdd, and waits until the successor answers. Both processes exist for a moment.
+func (n *Node) Reexec() {
+	n.r.Helper()
+	old := n.Daemon()
+	n.Start("--reexec")
+	n.r.Wait(time.Minute, "the old drbdd exits", func() bool {
+		return !slices.ContainsFunc(n.Processes(), func(p lab.Process) bool { return p.Pid == old && p.Exe == "drbdd" })
+	})
 	n.Answers()
 }
 
