@@ -76,8 +76,9 @@ func (t *tree) apply(sync bool) error {
 		}
 	}
 	if has&want != want || want == 0 && has&(syncFlag|dirSyncFlag) != 0 {
-		// The second pass finds what was created in the top directory before that had its flag.
-		return errors.Join(t.setBelow(top, t.top, want), setFlag(top, want), t.setBelow(top, t.top, want))
+		// The second pass finds what was created in the top directory before that had its flag. The sync covers what the
+		// service has acknowledged until now.
+		return errors.Join(t.setBelow(top, t.top, want), setFlag(top, want), t.setBelow(top, t.top, want), unix.Syncfs(int(top.Fd())))
 	}
 	if want == syncFlag {
 		return t.releaseStores(top)
