@@ -31,7 +31,7 @@ func files(to install.Places) (l install.List) {
 
 	l.Program(libexec + "/heartbeatd")
 	l.Links(libexec, "heartbeatd",
-		"heartbeat", "send_arp", "send_ua", "findif", "ha_clustermsg", "drbd-peer-outdater", "hb_whohas", "hb_wake", "hb_service")
+		"heartbeat", "send_arp", "send_ua", "findif", "ha_clustermsg", "drbd-peer-outdater", "hb_whohas", "hb_wake", "hb_service", "hb_ipmitool")
 	l.Links(share, "../../libexec/heartbeat/heartbeatd",
 		"hb_standby", "hb_takeover", "hb_cleanup", "hb_maint", "hb_link", "hb_ra", "hb_drill", "hb_convert", "hb_init", "hb_timeline", "hb_sim", "ha_propagate", "hb_keygen", "hb_addnode", "hb_delnode", "hb_setweight", "hb_setsite",
 		"ResourceManager", "mach_down", "req_resource")

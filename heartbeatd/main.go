@@ -10,8 +10,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"example.org/classicha.git/heartbeatd/daemon"
+	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
 	"example.org/classicha.git/heartbeatd/internal/agents/compose"
@@ -90,6 +92,11 @@ func init() {
 func main() { os.Exit(run(filepath.Base(os.Args[0]), os.Args[1:])) }
 
 func run(name string, args []string) int {
+	if name == fence.IPMIHelper {
+		err := syscall.Exec(fence.IPMITool, fence.IPMIToolCommand(args), os.Environ()) //nolint:gosec // The program is fixed.
+		fmt.Fprintf(os.Stderr, "%s: cannot run %s: %v\n", name, fence.IPMITool, err)
+		return 1
+	}
 	if len(args) == 1 && args[0] == "--version" {
 		fmt.Println(daemon.Versions())
 		return 0

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/pace"
+	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/redact"
 )
 
@@ -277,6 +278,11 @@ func agentProgram(d fence.Device, op fenceOp, node string, env []string) (progra
 	if err != nil {
 		return program{}, nothing, err
 	}
+	if helper := proc.Getenv(env, "HA_BIN") + "/" + fence.IPMIHelper; canRun(helper) && canRun(fence.IPMITool) {
+		hidden, secret := d.WithIPMIHelper(helper)
+		in, _ = agentInput(hidden, op, node) // The original has passed the same checks.
+		env = append(env, secret...)
+	}
 	stdin, err := memfile("fence-input")
 	if err != nil {
 		return program{}, nothing, err
@@ -285,6 +291,12 @@ func agentProgram(d fence.Device, op fenceOp, node string, env []string) (progra
 		_, err = stdin.Seek(0, 0)
 	}
 	return program{path: path, env: env, stdin: stdin}, func() { stdin.Close() }, err
+}
+
+// canRun refuses a path that an agent would split into words.
+func canRun(path string) bool {
+	_, err := exec.LookPath(path)
+	return err == nil && !strings.ContainsAny(path, " \t\n\\'\"")
 }
 
 // agentInput is what an agent reads: name=value lines. The node goes in as "nodename", and its
