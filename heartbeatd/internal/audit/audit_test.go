@@ -379,6 +379,13 @@ func TestBackingFiles(t *testing.T) {
 	}
 }
 
+func TestFileSystemWithoutBarriers(t *testing.T) {
+	for options, want := range map[string][]string{"noatime,nobarrier": {"WARN has no barriers"}, "barrier=0": {"WARN has no barriers"}, "barrier=1": nil} {
+		h, conf := scenario{haresources: strings.TrimSpace(onMirror) + "::" + options}.host(t)
+		expect(t, h.Check(conf), want...)
+	}
+}
+
 // TestForeseeData looks into the mount point before the mirror exists, where Check cannot see the links.
 func TestForeseeData(t *testing.T) {
 	h, c := scenario{haresources: onMirror + "postgresql",

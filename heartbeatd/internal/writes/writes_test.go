@@ -122,6 +122,7 @@ func TestWhereAServiceWrites(t *testing.T) {
 		{"a state directory that links to the mirror", "app", "ln -s mirror state; echo x >state/page", "/srv/state", ""},
 		{"a state directory that links elsewhere", "app", "mkdir private; ln -s private state; exec 3<>state/db", "/srv/state", "/srv/private/db!"},
 		{"a database", "mariadbd", "mkdir new; cd new; exec 3<>ibdata1", "", "/srv/new/ibdata1!"},
+		{"a binary log", "mariadbd", "mkdir log; cd mirror; exec 3<>ibdata1 4<>/srv/log/mysql-bin.index 5>>/srv/log/error.log", "", "/srv/log/mysql-bin.index!"},
 		{"a tablespace", "postgres", "cd mirror; exec 3<>1259 4<>/srv/16384", "", "/srv/16384!"},
 		{"an export of a database", "postgres", "cd mirror; exec 3<>1259 4>/srv/export.csv", "", ""},
 		{"the cache of an application", "redis-server", "mkdir r; cd r; sleep 0.05; echo x >dump.rdb", "", ""},
