@@ -61,6 +61,8 @@ func (a *audit) locations(s service) ([]location, error) {
 		return a.mysql(s)
 	case name == "redis":
 		return a.redis(s)
+	case name == "mosquitto":
+		return a.mosquitto()
 	case name == "cyrus":
 		return a.cyrus(s)
 	case name == "dovecot":

@@ -10,6 +10,19 @@ func (a *audit) mosquittoSettings() (conf settings, err error) {
 	return conf, err
 }
 
+func (a *audit) mosquitto() ([]location, error) {
+	conf, err := a.mosquittoSettings()
+	if err != nil || !conf.is("persistence", "true") {
+		return nil, err
+	}
+	l := conf.location("persistence_location")
+	if l.dir == "" {
+		return nil, errUnknownService
+	}
+	l.dir = path.Clean(l.dir)
+	return []location{l}, nil
+}
+
 func parseMosquitto(text string, set func(name, value string), include func(pattern string)) {
 	for line := range strings.Lines(text) {
 		switch words := strings.Fields(line); {

@@ -49,9 +49,9 @@ func (s *Prober) watchContainers(node string, groups []resource.Group) {
 
 func containerTroubles(node string, findings []compose.Finding) (list []cluster.Trouble) {
 	for _, f := range findings {
-		kind, format := "container_has_local_data", "%s container %s on %s has written %s outside its mounts, so a restart or a failover leaves that file behind"
+		kind, format := "container_has_local_data", "%[4]s is outside the mounts of the %[1]s container %[2]s on %[3]s, so a restart or a failover leaves it behind"
 		if f.Kept {
-			kind, format = "container_kept", "the stopped %s container %s on %s has files that the service lacks, such as %s"
+			kind, format = "container_kept", "%[4]s is only in the stopped %[1]s container %[2]s on %[3]s, so the service lacks it"
 		}
 		list = append(list, cluster.Trouble{Kind: kind, Subject: f.Container, Text: fmt.Sprintf(format, f.Engine, f.Container, node, wording.OneLine(f.File))})
 	}

@@ -64,7 +64,7 @@ func TestPrepareRedisEditsOnlyAfterASuccessfulRewrite(t *testing.T) {
 }
 
 func TestPrepareMosquittoRespectsAChosenInterval(t *testing.T) {
-	const stock = "persistence true\n#autosave_interval 1800\ninclude_dir /etc/mosquitto/conf.d"
+	const stock = "persistence true\npersistence_location /var/lib/mosquitto/\n#autosave_interval 1800\ninclude_dir /etc/mosquitto/conf.d"
 	for own, want := range map[string]string{"listener 1883\n": stock + saveEachChange, "autosave_interval 60\n": stock, "persistence false\n": stock} {
 		host := &audit.Host{Root: t.TempDir()}
 		file := host.Root + "/etc/mosquitto/mosquitto.conf"
@@ -72,6 +72,9 @@ func TestPrepareMosquittoRespectsAChosenInterval(t *testing.T) {
 		put(t, host.Root+"/etc/mosquitto/conf.d/own.conf", own)
 		for range 2 {
 			must(t, prepare(t.Context(), host, "mosquitto"))
+		}
+		if l := host.Layout("mosquitto"); len(l.Data) != 1 || l.Data[0] != "/var/lib/mosquitto" || l.Gaps.Data {
+			t.Errorf("beside %q, the layout is %+v", own, l)
 		}
 		if got, _ := os.ReadFile(file); string(got) != want { //nolint:gosec // It is the test's own file.
 			t.Errorf("beside %q, the file is %q", own, got)
