@@ -74,7 +74,7 @@ type row struct {
 }
 
 var stages = []stage{ioStage, bigStage, largeLogStage, retiredStage, filesStage, postgresStage, streamingStage(0), streamingStage(time.Millisecond),
-	snapshotPostgresStage, firstWriteStage, storeResyncStage, syncStages[0], syncStages[1],
+	snapshotPostgresStage, firstWriteStage, storeResyncStage, syncStages[0], syncStages[1], syncStages[2],
 	resyncDefaultsStage, sparseMemoryStage, sparseStage, resyncLatencyStage, failoverStage, unaidedFailoverStage}
 
 // measure runs the jobs of a stage, and removes its nodes.
