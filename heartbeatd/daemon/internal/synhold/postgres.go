@@ -30,7 +30,7 @@ func postgresReady(socketDir string, since time.Time) (ready bool) {
 }
 
 func firstLines(file string) (lines [8]string) {
-	text, _ := infile.Read(file, infile.Config)
+	text, _ := infile.ReadUntrusted(file)
 	copy(lines[:], strings.Split(string(text), "\n"))
 	return lines
 }

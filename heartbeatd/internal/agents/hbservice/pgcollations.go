@@ -71,7 +71,7 @@ func Databases(ctx context.Context, host *audit.Host, runDir string, words []str
 			if memos[s.pid].Slots == 0 { // Without a login that has worked, the server would log a refusal.
 				ask = func(string, string) ([]string, error) { return nil, errRefused }
 			}
-			addCollations(&d, strings.TrimSpace(s.read("cwd/PG_VERSION")), installed.Versions, ask)
+			addCollations(&d, strings.TrimSpace(s.readData("PG_VERSION")), installed.Versions, ask)
 			d.Needs = appendNew(d.Needs, clusterIn(s.title())...)
 		}
 	}

@@ -190,7 +190,7 @@ func (s *postmaster) check(ctx context.Context, host *audit.Host, memo *postgres
 func (s *postmaster) phase() error {
 	const statusLine = 7
 	status := ""
-	if lines := strings.Split(s.read("cwd/postmaster.pid"), "\n"); len(lines) > statusLine {
+	if lines := strings.Split(s.readData("postmaster.pid"), "\n"); len(lines) > statusLine {
 		status = strings.TrimSpace(lines[statusLine])
 	}
 	switch {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/audit"
+	"example.org/classicha.git/internal/infile"
 )
 
 var errNoUnit = errors.New("systemd does not show its unit")
@@ -96,6 +97,12 @@ func (p process) path(file string) string { return fmt.Sprintf("/proc/%d/%s", p.
 
 func (p process) read(file string) string {
 	data, _ := os.ReadFile(p.path(file))
+	return string(data)
+}
+
+// readData reads a file in the working directory, which belongs to the service.
+func (p process) readData(name string) string {
+	data, _ := infile.ReadUntrusted(p.path("cwd/" + name))
 	return string(data)
 }
 

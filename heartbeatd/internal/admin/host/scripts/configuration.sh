@@ -167,14 +167,14 @@ check_postgresql() {
 		case $dir in /*) as_owner test -w "$dir/." || echo "unix_socket_directories: the server cannot write to $dir" ;; esac
 	done
 	as_owner grep -q '^[[:space:]]*[^#[:space:]]' "$hba" 2>/dev/null || echo "$hba has no entries, or the server cannot read it"
-	said=$(as_owner "$pg/bin/psql" -XAtw -h "$(sed -n 5p "$data/postmaster.pid")" -p "$(sed -n 4p "$data/postmaster.pid")" -v ON_ERROR_STOP=1 -c 'SHOW hba_file' \
+	said=$(as_owner "$pg/bin/psql" -XAtw -h "$(as_owner sed -n 5p postmaster.pid)" -p "$(as_owner sed -n 4p postmaster.pid)" -v ON_ERROR_STOP=1 -c 'SHOW hba_file' \
 		-c "SELECT DISTINCT 'untested ' || name FROM pg_file_settings WHERE error IS NOT NULL AND name IS NOT NULL" \
 		-c "SELECT format('%s:%s: %s', current_setting('hba_file'), line_number, error) FROM pg_hba_file_rules WHERE type IS NULL" postgres 2>/dev/null) || said=
 	if [ "$(printf '%s\n' "$said" | sed 1q)" = "$hba" ]; then printf '%s\n' "$said" | sed 1d; else echo "untested $hba"; fi
 }
 
 # pg_sql STATEMENT asks the server of $data.
-pg_sql() { as_owner psql -qXAtw -h "$(sed -n 5p "$data/postmaster.pid")" -p "$(sed -n 4p "$data/postmaster.pid")" -c "$1" postgres; }
+pg_sql() { as_owner psql -qXAtw -h "$(as_owner sed -n 5p postmaster.pid)" -p "$(as_owner sed -n 4p postmaster.pid)" -c "$1" postgres; }
 
 # slow_recoveries MOUNT-POINT...: the processes of a server work in its data directory.
 slow_recoveries() {
