@@ -128,7 +128,7 @@ func (w *World) forked(g int, f fork) {
 	if w.except("forkWithStretchedLease", w.machines[f.Node].leaseStretched(g)) {
 		return
 	}
-	if !w.except("forkWithoutFencing", !w.c.strict()) && !w.except("livePeerUnreachable", w.loose) && !w.except("forkInRecovery", w.calm && w.init == nil) {
+	if !w.except("forkWithoutFencing", !w.c.strict()) {
 		w.fail("X1", "group %d: STONITH and fencing resource-and-stonith are configured, but %s begins a second history: %s", g, w.machines[f.Node], f.Why)
 	}
 }
@@ -147,7 +147,6 @@ func (w *World) fenced(m *machine, g, value int) {
 		}
 	}
 	if left || !w.c.strict() {
-		w.loose = true
 		w.pairs[g].Excuse()
 	}
 }

@@ -42,7 +42,6 @@ type World struct {
 	unaided  bool                     // After the repair, the operator overrides nothing.
 	calm     bool                     // no more faults
 	quiet    bool                     // nothing moves any more, the clients have gone
-	loose    bool                     // a living peer was called dead, as documented
 	commands bool                     // somebody moved resources by hand, or a start failed
 	wrong    map[[2]int]time.Duration // when a machine last wrongly declared the other dead
 	helped   time.Duration            // when the administrator last did something
