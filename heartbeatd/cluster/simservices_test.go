@@ -253,7 +253,7 @@ func (w *simWorld) heardMove(n *simNode, text string) {
 			s.leaving[g] = n.i
 			isOn := func(o *simNode) bool { return o != n && o.power }
 			justLost := func(o *simNode) bool { // A node that has announced a restart in place is waited for longer.
-				return o != n && w.Now() < o.downAt+max(2*w.base.Deadtime, n.inputs.heard[o.name].deadtime)+2*time.Second
+				return o != n && w.Now() < max(o.downAt, n.clockPause.until)+max(2*w.base.Deadtime, n.inputs.heard[o.name].deadtime)+2*time.Second
 			}
 			if !slices.ContainsFunc(w.nodes, isOn) && !w.except(exceptions{lossNotNoticed: slices.ContainsFunc(w.nodes, justLost)}) {
 				w.fail("M5: %s gives up group %d, and nobody is there to take it", n.name, g)
