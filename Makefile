@@ -47,7 +47,7 @@ endif
 GO      = CGO_ENABLED=0 go
 BUILD   = $(GO) build -trimpath -ldflags '$(LDFLAGS)'
 COMMANDS = heartbeat hb cl_status hb_standby hb_takeover hb_cleanup hb_maint hb_link hb_ra hb_drill hb_convert hb_init hb_timeline hb_sim ha_propagate hb_keygen hb_mon hb_check hb_addnode hb_delnode hb_setweight hb_setsite \
-	send_arp send_ua findif ResourceManager mach_down req_resource ha_clustermsg drbd-peer-outdater hb_whohas hb_wake hb_service hb_ipmitool
+	send_arp send_ua findif ResourceManager mach_down req_resource ha_clustermsg drbd-peer-outdater hb_whohas hb_wake hb_service
 
 DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overview
 
