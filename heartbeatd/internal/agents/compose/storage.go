@@ -125,7 +125,7 @@ func (s storage) checkData(ctx context.Context, containers []container) error {
 	var list []error
 	for _, c := range containers {
 		for _, m := range c.Mounts {
-			if !m.RW || c.accepts(m.Destination) {
+			if !m.RW || slices.Contains(c.localPaths(), filepath.Clean(m.Destination)) {
 				continue
 			}
 			if err := s.checkMount(ctx, c, m); err != nil {

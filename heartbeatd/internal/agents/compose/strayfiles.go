@@ -19,11 +19,19 @@ var expendable = regexp.MustCompile(`(?i)^/(dev|proc|sys|run|var/run|var/lock|va
 	`|/[._]*(logs?|(py)?caches?|te?mp)_*/` +
 	`|([._]log([.-][0-9.-]+)?(\.gz)?|\.(pid|lock|tmp|cache|pyc)|/\.[a-z]+_history)$`)
 
-// accepts reports whether the user has declared that a failover may lose a path in the container.
+// localPaths returns the paths in the container that a failover may lose, as the user has declared them.
+func (c container) localPaths() (paths []string) {
+	for word := range strings.SplitSeq(c.Config.Labels[labelLocal], ",") {
+		if word = strings.TrimSpace(word); path.IsAbs(word) {
+			paths = append(paths, path.Clean(word))
+		}
+	}
+	return paths
+}
+
+// accepts reports whether a file outside the mounts is in one of the localPaths. A mount must be named itself.
 func (c container) accepts(file string) bool {
-	return slices.ContainsFunc(strings.Split(c.Config.Labels[labelLocal], ","), func(dir string) bool {
-		return path.IsAbs(strings.TrimSpace(dir)) && below(path.Clean(file), path.Clean(strings.TrimSpace(dir)))
-	})
+	return slices.ContainsFunc(c.localPaths(), func(dir string) bool { return below(file, dir) })
 }
 
 // strayFile returns a file with data that the container has written outside its mounts, or "".

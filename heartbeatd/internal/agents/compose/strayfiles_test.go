@@ -25,6 +25,16 @@ func TestWhatCountsAsData(t *testing.T) {
 	}
 }
 
+func TestLabelExcusesOnlyTheMountThatItNames(t *testing.T) {
+	for label, refused := range map[string]bool{"/app/db/": false, "/app": true, "/": true} {
+		c := container{Mounts: []mount{{Type: "bind", Source: "/var/local-db", Destination: "/app/db", RW: true}}}
+		c.Config.Labels = map[string]string{labelLocal: label}
+		if err := (storage{own: []string{"/srv/mirror"}}).checkData(t.Context(), []container{c}); (err != nil) != refused {
+			t.Errorf("with the label %s: %v", label, err)
+		}
+	}
+}
+
 func FuzzChangedLeaves(f *testing.F) {
 	f.Add("C /data\nA /data/a b\nD /x")
 	f.Fuzz(func(t *testing.T, diff string) {
