@@ -161,15 +161,20 @@ func (h *heart) setPaused(paused bool, done cluster.Event) {
 	h.event(done)
 }
 
-// feedWatchdog follows heartbeatd/daemon/watchdog for softdog, which counts whole seconds.
+// feedWatchdog follows heartbeatd/daemon/watchdog with devices that count whole seconds. Even seeds have softdog, and
+// odd seeds a hardware watchdog, which is not fed below its shortest timeout.
 func (h *heart) feedWatchdog(within time.Duration) {
 	w, boot := h.m.w, h.m.boot
-	if w.init == nil || w.init.watchdog == 0 || h.disarmedBy == h.gen || within > 0 && within < second {
+	shortest, longest := second, time.Duration(watchdog.KillSafe(within, w.base.Keepalive))*second
+	if w.c.Seed%2 == 1 {
+		shortest, longest = watchdog.Shortest, within
+	}
+	if w.init == nil || w.init.watchdog == 0 || h.disarmedBy == h.gen || within > 0 && within < shortest {
 		return
 	}
 	timeout := w.init.watchdog
 	if within > 0 {
-		timeout = min(timeout, within.Truncate(second), time.Duration(watchdog.KillSafe(within, w.base.Keepalive))*second)
+		timeout = min(timeout, within.Truncate(second), longest)
 	}
 	h.watchdog++
 	fed := h.watchdog
