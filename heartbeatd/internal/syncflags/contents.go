@@ -32,9 +32,9 @@ func isStore(dir *os.File) bool {
 func onlySyncedFiles(dir *os.File) bool {
 	databases, entries := 0, readDir(dir, surveyLimit)
 	for _, e := range entries {
-		switch suffix := e.Name()[strings.LastIndexByte(e.Name(), '-')+1:]; {
-		case e.Name() == "lost+found", suffix != e.Name() && slices.Contains([]string{"journal", "wal", "shm"}, suffix):
-		case e.Type().IsRegular() && (strings.TrimSuffix(e.Name(), ".new") == "mosquitto.db" || isSQLite(dir, e.Name())):
+		switch {
+		case e.Name() == "lost+found", isJournal(e.Name()):
+		case e.Type().IsRegular() && (isMosquitto(e.Name()) || isSQLite(dir, e.Name())):
 			databases++
 		default:
 			return false
@@ -42,6 +42,12 @@ func onlySyncedFiles(dir *os.File) bool {
 	}
 	return databases > 0 && len(entries) < surveyLimit
 }
+
+func isJournal(name string) bool {
+	return strings.HasSuffix(name, "-journal") || strings.HasSuffix(name, "-wal") || strings.HasSuffix(name, "-shm")
+}
+
+func isMosquitto(name string) bool { return strings.TrimSuffix(name, ".new") == "mosquitto.db" }
 
 func isSQLite(dir *os.File, name string) bool {
 	const magic = "SQLite format 3\x00"

@@ -28,7 +28,7 @@ const (
 )
 
 // Apply gives the directories the flags that their lines ask for. It leaves out those that are not on the mount m.
-func Apply(lines []config.SyncDir, m *mounts.Mount) (err error) {
+func Apply(lines []config.SyncDir, m *mounts.Mount, watch Watch) (err error) {
 	options := strings.Split(m.VFSOptions, ",")
 	for _, line := range lines {
 		t := tree{lines: lines, top: line.Dir, xfs: m.FSType == "xfs"}
@@ -37,7 +37,7 @@ func Apply(lines []config.SyncDir, m *mounts.Mount) (err error) {
 			continue
 		}
 		t.device = st.Dev
-		failure := t.apply(line.Sync)
+		failure := t.apply(line.Sync, watch)
 		if failure == nil && line.Sync && t.xfs && !slices.Contains(options, "dirsync") && !slices.Contains(options, "sync") {
 			failure = errors.New("XFS is not mounted with dirsync yet, so a crash can undo a rename")
 		}
@@ -56,7 +56,7 @@ type tree struct {
 	device uint64
 }
 
-func (t *tree) apply(sync bool) error {
+func (t *tree) apply(sync bool, watch Watch) error {
 	top, err := os.OpenFile(path.Clean(t.top), os.O_RDONLY|unix.O_DIRECTORY, 0)
 	if err != nil {
 		return err
@@ -67,6 +67,7 @@ func (t *tree) apply(sync bool) error {
 		return fmt.Errorf("its file system has no inode flags: %w", err)
 	}
 	want := uint32(syncFlag)
+	unwatch := watch.add(top) // It begins before the survey, so that no file falls between the two.
 	switch {
 	case !sync, isStore(top):
 		want = 0
@@ -74,6 +75,9 @@ func (t *tree) apply(sync bool) error {
 		if want = dirSyncFlag; t.xfs {
 			return nil
 		}
+	}
+	if want != dirSyncFlag {
+		unwatch()
 	}
 	if has&want != want || want == 0 && has&(syncFlag|dirSyncFlag) != 0 {
 		// The second pass finds what was created in the top directory before that had its flag. The sync covers what the

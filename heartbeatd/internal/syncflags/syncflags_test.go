@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -16,13 +17,19 @@ import (
 
 // volume is a mounted ext4.
 type volume struct {
-	t   *testing.T
-	dir string
+	t     *testing.T
+	dir   string
+	watch Watch
 }
 
 func newVolume(t *testing.T) volume {
 	testkit.NeedPrograms(t, "mkfs.ext4")
-	v := volume{t, sickfs.Tmpfs(t, t.TempDir()).Dir + "/data"}
+	watch, err := NewWatch()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = watch.File.Close() })
+	v := volume{t, sickfs.Tmpfs(t, t.TempDir()).Dir + "/data", watch}
 	image := t.TempDir() + "/image"
 	v.sh(`mkdir "$0"; mkfs.ext4 -q ` + image + ` 16M; mount -o loop ` + image + ` "$0"`)
 	t.Cleanup(func() { _ = unix.Unmount(v.dir, 0) })
@@ -46,7 +53,7 @@ func (v volume) apply(flags string, lines ...string) {
 		list = append(list, config.SyncDir{Dir: v.dir + "/" + dir, Sync: value == "yes"})
 	}
 	table, _ := mounts.Read(mounts.Self)
-	if err := Apply(list, mounts.Holding(table, v.dir)); err != nil {
+	if err := Apply(list, mounts.Holding(table, v.dir), v.watch); err != nil {
 		v.t.Error(err)
 	}
 	for word := range strings.FieldsSeq(flags) {
@@ -82,4 +89,32 @@ func TestSQLiteGetsOnlyWhatItsCommitNeeds(t *testing.T) {
 	v.apply("notes=S", "yes notes")
 	v.sh(`mkdir broker; touch broker/mosquitto.db`)
 	v.apply("broker=D broker/mosquitto.db=", "yes broker")
+}
+
+func TestOnlyTheFirstOtherFileWakesTheWatch(t *testing.T) {
+	v := newVolume(t)
+	due := func(script string, want bool) {
+		t.Helper()
+		v.sh(script)
+		_ = v.watch.File.SetReadDeadline(time.Now().Add(200 * time.Millisecond))
+		if err := v.watch.Await(); (err == nil) != want {
+			t.Errorf("after %q the watch returns %v", script, err)
+		}
+	}
+	v.sh(`mkdir notes; sqlite notes/n.db`)
+	v.apply("notes=D", "yes notes")
+	due(`touch notes/n.db-journal; rm notes/n.db-journal`, false)
+	due(`touch notes/n.db-wal; mkdir notes/uploads`, true)
+	v.apply("notes=S notes/uploads=S", "yes notes")
+	due(`touch notes/second`, false)
+}
+
+// A copy of the image has what a power cut would leave.
+func TestFilesFromBeforeTheFlagAreFlushed(t *testing.T) {
+	testkit.NeedPrograms(t, "debugfs", "e2fsck")
+	v := newVolume(t)
+	v.sh(`mkdir www; echo acknowledged >www/upload`)
+	v.apply("www=S", "yes www")
+	cut := t.TempDir() + "/cut"
+	v.sh(`cp "$(losetup -nO BACK-FILE "$(findmnt -no SOURCE "$0")")" ` + cut + `; e2fsck -fy ` + cut + ` || :; debugfs -R 'cat www/upload' ` + cut + ` | grep acknowledged`)
 }

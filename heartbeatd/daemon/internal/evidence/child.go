@@ -26,6 +26,7 @@ const (
 	processName = "ha-storage-test"
 	modeRead    = "read"
 	modeWrite   = "write"
+	modeFlags   = "flags" // It is modeRead with the lines of sync_writes.
 )
 
 // The child branches off here, so that it never runs the main function of the program.
@@ -39,15 +40,17 @@ func init() {
 	runtime.LockOSThread() // The parent reads where the first thread waits.
 	_ = os.WriteFile("/proc/self/comm", []byte(processName), 0)
 	var synced []config.SyncDir
+	var watch syncflags.Watch
 	if len(os.Args) > 4 {
 		_ = json.Unmarshal([]byte(os.Args[4]), &synced) // The parent has written it.
+		watch.File = os.NewFile(3, "inotify")
 	}
-	_ = json.NewEncoder(os.Stdout).Encode(examine(os.Args[2], os.Args[1] == modeWrite, os.Args[3], synced))
+	_ = json.NewEncoder(os.Stdout).Encode(examine(os.Args[2], os.Args[1] == modeWrite, os.Args[3], synced, watch))
 	syscall.Exit(0)
 }
 
 // examine takes the directory for the notes about an XFS that has shut down.
-func examine(dir string, write bool, notes string, synced []config.SyncDir) proof.Space {
+func examine(dir string, write bool, notes string, synced []config.SyncDir, watch syncflags.Watch) proof.Space {
 	real, err := filepath.EvalSymlinks(dir)
 	if failed, ok := errors.AsType[*os.PathError](err); ok && errors.Is(err, unix.EIO) { // Such an XFS fails every stat.
 		real, err = failed.Path, nil
@@ -64,7 +67,7 @@ func examine(dir string, write bool, notes string, synced []config.SyncDir) proo
 		_ = fsdamage.Note(notes, dir) // The status reports a state directory that cannot be written.
 		return proof.Space{Outcome: proof.WriteFailed, Error: "it has shut down", Stopped: true}
 	}
-	unsynced := syncflags.Apply(synced, m) // The write test then commits the flags.
+	unsynced := syncflags.Apply(synced, m, watch) // The write test then commits the flags.
 	s := measure(m, write)
 	s.Errors, s.Stopped = fsdamage.Errors(m), fsdamage.Stopped(m)
 	if unsynced != nil && !s.Stopped {

@@ -6,14 +6,18 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/needs"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/internal/sockets"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/internal/syncflags"
 	"example.org/classicha.git/internal/sickfs"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func must(t *testing.T, err error) {
@@ -131,9 +135,27 @@ func TestRootsReserveCountsOnceTheServiceMayUseIt(t *testing.T) {
 	}
 	sh(`mkdir "$0"; mkfs.ext4 -q -m 20 "$1" 16M; mount -o loop "$1" "$0"`)
 	defer sh(`umount "$0"`)
-	before := examine(dir, false, "", nil).Available
+	before := examine(dir, false, "", nil, syncflags.Watch{}).Available
 	sh(`mount -o remount,resuid=1 "$0"`)
-	if gain := examine(dir, false, "", nil).Available - before; gain < 3<<20 || gain > 4<<20 {
+	if gain := examine(dir, false, "", nil, syncflags.Watch{}).Available - before; gain < 3<<20 || gain > 4<<20 {
 		t.Errorf("the reserve of 3.2 MiB counts as %d bytes", gain)
 	}
+}
+
+func TestTheFirstUploadBesideSQLiteDoesNotWaitForTheNextTest(t *testing.T) {
+	testkit.NeedPrograms(t, "lsattr", "mkfs.ext4")
+	dir := sickfs.Tmpfs(t, t.TempDir()).Dir + "/data"
+	sh := func(script string) error {
+		return exec.CommandContext(t.Context(), "sh", "-ec", script, dir, t.TempDir()+"/image").Run() //nolint:gosec // The scripts are those below.
+	}
+	must(t, sh(`mkdir "$0"; mkfs.ext4 -q "$1" 16M; mount -o loop "$1" "$0"; printf 'SQLite format 3\0' >"$0/n.db"`))
+	defer func() { _ = sh(`umount -l "$0"`) }()
+	h := New(proof.Plan{Enabled: true, Groups: []proof.Group{{Mounts: []catalog.FS{{Dir: dir}}}},
+		Synced: map[string][]config.SyncDir{dir: {{Dir: dir, Sync: true}}}}, nil, nil, (*exec.Cmd).Start)
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	must(t, h.FollowNewFiles(t.Context(), dir, running.Go))
+	h.space(t.Context(), dir)
+	must(t, sh(`lsattr -ld "$0" | grep -q Synchronous_Directory_Updates; echo text >"$0/upload"`))
+	must(t, sh(`for i in $(seq 200); do lsattr -l "$0/upload" | grep -q Synchronous_Updates && exit; sleep 0.05; done; false`))
 }

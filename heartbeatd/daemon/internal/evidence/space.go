@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/internal/syncflags"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -22,6 +23,7 @@ const freezeLook = 200 * time.Millisecond
 type mount struct {
 	mu       sync.Mutex
 	children map[string]*child
+	watch    syncflags.Watch // FollowNewFiles sets it before the first child.
 }
 
 type child struct {
@@ -53,14 +55,15 @@ func (h *Host) child(ctx context.Context, dir, mode string) *child {
 
 func (h *Host) run(ctx context.Context, c *child, dir, mode string) (s proof.Space) {
 	args := []string{mode, dir, h.ShutdownNotes}
-	if lines := h.plan.Synced[dir]; len(lines) > 0 && (mode == modeWrite || !h.plan.Enabled) {
+	var files []*os.File
+	if lines := h.plan.Synced[dir]; len(lines) > 0 && (mode != modeRead || !h.plan.Enabled) {
 		text, _ := json.Marshal(lines)
-		args = append(args, string(text))
+		args, files = append(args, string(text)), []*os.File{h.mounts[dir].watch.File}
 	}
 	r := proc.Run(ctx, proc.Command{
 		Path: "/proc/self/exe", Args: args, Dir: "/", MaxOutput: 8192,
 		Start: func(cmd *exec.Cmd) error {
-			cmd.Args[0] = processName
+			cmd.Args[0], cmd.ExtraFiles = processName, files
 			return h.start(cmd)
 		},
 		WatchEvery: freezeLook, Watch: func(pid int) { c.frozen.Store(awaitsThaw(pid)) },
@@ -73,6 +76,25 @@ func (h *Host) run(ctx context.Context, c *child, dir, mode string) (s proof.Spa
 		return proof.Space{Error: err.Error()}
 	}
 	return s
+}
+
+// FollowNewFiles applies sync_writes on a mount as soon as a new file needs it, until ctx ends. spawn starts a goroutine.
+func (h *Host) FollowNewFiles(ctx context.Context, dir string, spawn func(func())) error {
+	watch, err := syncflags.NewWatch()
+	if err != nil {
+		return err
+	}
+	h.mounts[dir].watch = watch
+	context.AfterFunc(ctx, func() { _ = watch.File.Close() })
+	spawn(func() {
+		for watch.Await() == nil {
+			select {
+			case <-h.child(ctx, dir, modeFlags).done:
+			case <-ctx.Done():
+			}
+		}
+	})
+	return nil
 }
 
 // awaitsThaw reports whether a process waits in sb_start_write. Linux has no call that says whether a file system is frozen.

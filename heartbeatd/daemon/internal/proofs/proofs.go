@@ -76,6 +76,11 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 			s.host.URLs[m.Group] = append(s.host.URLs[m.Group], u.Scheme+"://"+u.Host)
 		}
 	}
+	for dir := range plan.Synced {
+		if err := s.host.FollowNewFiles(s.Loop.Context(), dir, s.Loop.Go); err != nil {
+			s.Log.Warnf("A new file beside a SQLite database in %s becomes durable only at the next storage test: %v", dir, err)
+		}
+	}
 	if node := s.Conf.HA.Node; plan.Enabled {
 		s.Loop.Go(func() { s.watchShutdowns(plan.Moving) })
 		s.Loop.Go(func() { s.watchBonds(node, plan.Exclude) })
