@@ -38,7 +38,7 @@ var commands = map[string]func(args []string) int{
 	"hb_cleanup":  func(a []string) int { return tools.HbCleanup(a, os.Stdout, os.Stderr) },
 	"hb_maint":    func(a []string) int { return tools.HbMaint(a, os.Stdout, os.Stderr) },
 	"hb_link":     func(a []string) int { return tools.HbLink(a, os.Stdout, os.Stderr) },
-	"hb_keygen":   func(a []string) int { return tools.HbKeygen(a, os.Stdout, os.Stderr) },
+	"hb_keygen":   func(a []string) int { return tools.HbKeygen(a, daemon.DefaultPaths().Conf, os.Stdout, os.Stderr) },
 	"ha_propagate": func(a []string) int {
 		return tools.HaPropagate(a, daemon.DefaultPaths().Conf, os.Stdin, os.Stdout, os.Stderr)
 	},

@@ -81,7 +81,7 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 	env.Agent = func(g config.Group, i int) (problem, remedy string) {
 		return runner.AgentProblem(resource.FromConfig(g), i)
 	}
-	env.Witness, env.WitnessDisk = witness.Reached, witness.DiskProblem
+	env.Witness = witness.Examine
 	env.Bucket = func(c *config.Config) error { return checkBucket(dir, c) }
 	c, _ := config.Load(sysenv.Files(dir), env.Env)
 	watchdog := examineWatchdog(c, dir)

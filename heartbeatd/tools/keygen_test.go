@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/witness"
 )
 
 // TestHbKeygen: what it prints is an authkeys without a warning, and no secret comes twice.
@@ -16,7 +17,7 @@ func TestHbKeygen(t *testing.T) {
 	seen := map[string]bool{}
 	for _, args := range [][]string{nil, {"-n", "1"}, {"-n15"}, {"--number=0"}} {
 		var out, errs bytes.Buffer
-		if code := HbKeygen(args, &out, &errs); code != 0 || errs.Len() > 0 {
+		if code := HbKeygen(args, "", &out, &errs); code != 0 || errs.Len() > 0 {
 			t.Fatalf("hb_keygen %q: %d %s", args, code, errs.String())
 		}
 		if !regexp.MustCompile(`^auth ([0-9]+)\n[0-9]+ sha1 [0-9a-f]{40}\n$`).MatchString(out.String()) {
@@ -41,7 +42,7 @@ func TestKeygenFile(t *testing.T) {
 	keygen := func(want int, says string, args ...string) {
 		t.Helper()
 		var out, errs bytes.Buffer
-		if code := HbKeygen(args, &out, &errs); code != want || out.Len() > 0 || !strings.Contains(errs.String(), says) || (says == "") != (errs.Len() == 0) {
+		if code := HbKeygen(args, "", &out, &errs); code != want || out.Len() > 0 || !strings.Contains(errs.String(), says) || (says == "") != (errs.Len() == 0) {
 			t.Errorf("hb_keygen %q: exit code %d, want %d\n%s%s\nwant %q", args, code, want, out.String(), errs.String(), says)
 		}
 	}
@@ -86,5 +87,25 @@ func TestKeygenFile(t *testing.T) {
 	keygen(2, "invalid option -- 'x'", "-x")
 	if left, _ := filepath.Glob(dir + "/.*"); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
+	}
+}
+
+func TestHbKeygenForAWitness(t *testing.T) {
+	dir := t.TempDir()
+	run := func(want int, args ...string) string {
+		t.Helper()
+		var out bytes.Buffer
+		if code := HbKeygen(args, dir, &out, &out); code != want {
+			t.Fatalf("%v: exit code %d: %s", args, code, &out)
+		}
+		return out.String()
+	}
+	run(keygenFailed, "--witness")
+	run(keygenDone, "-o", dir+"/authkeys")
+	run(keygenFailed, "--witness", "-fo", dir+"/authkeys")
+	own, _ := os.ReadFile(dir + "/authkeys") //nolint:gosec // The test has made the directory.
+	keys, _ := config.ParseAuthkeys("authkeys", own, 0o600)
+	if got := run(keygenDone, "--witness"); got != witness.KeyFile(keys) {
+		t.Errorf("got %q", got)
 	}
 }

@@ -9,10 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
-	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
@@ -26,12 +23,12 @@ type Client struct {
 	said    func(id uint64, a quorum.Answer)
 	names   *resolve.Cache
 
-	mu    sync.Mutex // guards the rest
-	keys  *message.Keys
-	asker quorum.Asker
-
-	keyring  *seal.Keyring
-	encrypts bool
+	mu          sync.Mutex // guards the rest
+	asker       quorum.Asker
+	credentials [2]credentials // by keyKind
+	kind        keyKind        // The last answer came with these keys.
+	answered    bool           // The last request that was sent has an answer.
+	encrypts    bool
 
 	send chan quorum.Request
 	conn net.PacketConn
@@ -39,6 +36,10 @@ type Client struct {
 
 // firstLookup is how often a question that could not be sent looks whether the witness's name has been resolved.
 const firstLookup = 20 * time.Millisecond
+
+// otherKeysAfter is how long a silent witness gets before it is asked with the other kind of keys. A single lost packet
+// does not cause that, because the witness logs a request that it cannot verify.
+const otherKeysAfter = 200 * time.Millisecond
 
 // Dial makes a client for a node, whose run is a number that grows. addr is HOST:PORT. said is called with each answer.
 func Dial(addr, cluster, node string, run uint64, keys *message.Keys, said func(id uint64, a quorum.Answer)) (*Client, error) {
@@ -55,14 +56,14 @@ func Dial(addr, cluster, node string, run uint64, keys *message.Keys, said func(
 		return nil, err
 	}
 	return &Client{host: host, port: uint16(port), cluster: cluster, nonce: hex(rand.Uint64()), said: said, names: resolve.Default,
-		keys: keys, keyring: seal.NewKeyring(keys), conn: conn, asker: quorum.Asker{Node: node, Run: run}, send: make(chan quorum.Request, 1)}, nil
+		credentials: credentialsOf(keys), conn: conn, asker: quorum.Asker{Node: node, Run: run}, send: make(chan quorum.Request, 1)}, nil
 }
 
 // SetKeys replaces authkeys.
 func (c *Client) SetKeys(k *message.Keys) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.keys, c.keyring = k, seal.NewKeyring(k)
+	c.credentials = credentialsOf(k)
 }
 
 // Ask puts a question; the one before it is over.
@@ -110,7 +111,7 @@ func (c *Client) Run(ctx context.Context) {
 	done := make(chan struct{})
 	go func() { c.receive(); close(done) }()
 	var r quorum.Request
-	var retry <-chan time.Time
+	var retry, otherKeys <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
@@ -119,24 +120,42 @@ func (c *Client) Run(ctx context.Context) {
 			return
 		case r = <-c.send:
 		case <-retry:
+		case <-otherKeys:
+			otherKeys = nil
+			c.mu.Lock()
+			kind, answered := c.kind, c.answered
+			c.mu.Unlock()
+			if !answered {
+				c.sendToAll(r, kind.other())
+			}
+			continue
 		}
-		if retry = nil; !c.sendToAll(r) {
+		c.mu.Lock()
+		kind, answered := c.kind, c.answered
+		c.answered = false
+		c.mu.Unlock()
+		switch retry = nil; {
+		case !c.sendToAll(r, kind):
 			retry = time.After(firstLookup)
+		case answered:
+			otherKeys = nil
+		case otherKeys == nil: // Frequent requests must not postpone it.
+			otherKeys = time.After(otherKeysAfter)
 		}
 	}
 }
 
 // sendToAll sends a request to every known address of the witness, which acts on the first copy only. It never waits for a
 // name server, and returns false if no address is known.
-func (c *Client) sendToAll(r quorum.Request) bool {
+func (c *Client) sendToAll(r quorum.Request, kind keyKind) bool {
 	addrs := c.names.Known("ip", c.host)
 	if len(addrs) == 0 {
 		return false
 	}
 	c.mu.Lock()
-	frame := appendAsk(c.cluster, c.nonce, r, c.keys)
+	frame := appendAsk(c.cluster, c.nonce, r, c.credentials[kind].keys)
 	if c.encrypts {
-		frame = encrypt(c.keyring, c.cluster, frame)
+		frame = encrypt(c.credentials[kind].keyring, c.cluster, frame)
 	}
 	c.mu.Unlock()
 	for _, a := range addrs {
@@ -163,12 +182,14 @@ func (c *Client) receive() {
 			continue
 		}
 		c.mu.Lock()
-		frame, _ := c.keyring.Open(buf[:n])
-		a, nonce, err := parseSay(frame, c.keys)
+		a, kind, ok := c.open(buf[:n])
 		var id uint64
 		var again *quorum.Request
-		if err == nil && nonce == c.nonce {
+		if ok {
 			id, again = c.asker.Hear(a)
+		}
+		if id != 0 || again != nil {
+			c.kind, c.answered = kind, true
 		}
 		c.mu.Unlock()
 		switch {
@@ -180,50 +201,13 @@ func (c *Client) receive() {
 	}
 }
 
-// Reached is for --check: whether the witness of a configuration answers.
-func Reached(c *config.Config) bool {
-	if c.HA == nil || c.Keys == nil {
-		return true // something else is wrong
-	}
-	if c.Ext.Quorum.HasBucket() {
-		return bucket.Check(context.Background(), c) == nil
-	}
-	_, answered := look(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, c.Ext.Encrypt, 3*time.Second)
-	return answered
-}
-
-// DiskProblem is for --check: what the witness of a configuration says is wrong with its disk, or "".
-func DiskProblem(c *config.Config) string {
-	if c.HA == nil || c.Keys == nil || c.Ext.Quorum.HasBucket() {
-		return ""
-	}
-	a, _ := look(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, c.Ext.Encrypt, 3*time.Second)
-	return a.Disk
-}
-
-func look(addr, cluster, node string, keys *message.Keys, mode seal.Mode, limit time.Duration) (a quorum.Answer, answered bool) {
-	heard := make(chan quorum.Answer, 1)
-	c, err := Dial(addr, cluster, node+" (hb_check)", uint64(time.Now().UnixNano()), keys, func(_ uint64, a quorum.Answer) {
-		select {
-		case heard <- a:
-		default:
-		}
-	})
-	if err != nil {
-		return a, false
-	}
-	ctx, stop := context.WithCancel(context.Background())
-	over := make(chan struct{})
-	go func() { c.Run(ctx); close(over) }()
-	defer func() { stop(); <-over }()
-	c.SetEncrypt(mode)
-	for id := uint64(1); id <= 3; id++ {
-		c.Ask(id, quorum.Look)
-		select {
-		case a = <-heard:
-			return a, true
-		case <-time.After(limit / 3):
+// open returns an answer to this client, and the keys that have signed it.
+func (c *Client) open(packet []byte) (quorum.Answer, keyKind, bool) {
+	for kind, with := range c.credentials {
+		frame, _ := with.keyring.Open(packet)
+		if a, nonce, err := parseSay(frame, with.keys); err == nil {
+			return a, keyKind(kind), nonce == c.nonce
 		}
 	}
-	return a, false
+	return quorum.Answer{}, 0, false
 }

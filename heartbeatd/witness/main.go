@@ -27,8 +27,8 @@ import (
 const usage = `Usage: heartbeatd --witness [--dir=DIR] [[ADDRESS:]PORT]
 
 Runs a witness: a tie-breaker for two-node clusters. If the nodes lose contact, the witness gives its vote to one of them.
-It runs no services and stays in the foreground. It needs the authkeys of each cluster in ` + config.HADir + `/witness/CLUSTER/authkeys
-(mode 600), where CLUSTER is the value of "cluster" in that cluster's ha.cf (default linux-ha).
+It runs no services and stays in the foreground. It needs the output of "hb_keygen --witness" on a node of each cluster in
+` + config.HADir + `/witness/CLUSTER/authkeys (mode 600). CLUSTER is the value of "cluster" in that cluster's ha.cf (default linux-ha).
 With --dir, it reads DIR/CLUSTER.authkeys instead, and writes only to DIR/votes. With a port above 1023, it then needs no root.
 `
 
@@ -70,7 +70,7 @@ func Main(args []string, conf, varlib string, stderr io.Writer) int {
 	s.Log = log
 	log.Infof("witness listening on %s, clusters in %s", conn.LocalAddr(), s.Conf)
 	if found, _ := filepath.Glob(s.authkeys("*")); len(found) == 0 {
-		log.Warnf("no cluster is configured yet: copy a cluster's authkeys to %s", s.authkeys("CLUSTER"))
+		log.Warnf("no cluster is configured yet: run hb_keygen --witness on a node, and copy its output to %s", s.authkeys("CLUSTER"))
 	}
 	if err := s.Serve(&supervisedConn{PacketConn: conn, systemd: sdnotify.FromEnv()}); err != nil {
 		log.Errorf("%v", err)

@@ -193,7 +193,7 @@ func (s *Server) cluster(name string) (*cluster, error) {
 	case !ended:
 		return c, nil
 	case errors.Is(read.err, fs.ErrNotExist):
-		return nil, fmt.Errorf("cluster %s is not known: copy its authkeys to %s", name, path)
+		return nil, fmt.Errorf("cluster %s is not known: run hb_keygen --witness on one of its nodes, and copy the output to %s", name, path)
 	case c != nil && errors.As(read.err, &diskErr):
 		return c, nil
 	case read.err != nil:

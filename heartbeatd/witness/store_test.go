@@ -20,12 +20,12 @@ import (
 func (l *lab) incarnation() (ask func(node string, do quorum.Op, word quorum.Word) quorum.Answer) {
 	log := hlog.New(hlog.Options{Entity: "witness"}, hlog.Config{Facility: hlog.NoFacility, Stderr: io.Discard})
 	l.t.Cleanup(log.Close)
-	s := &Server{Conf: filepath.Join(l.dir, "conf"), State: filepath.Join(l.dir, "state"), Memory: l.memory, Log: log, run: "x", clusters: map[string]*cluster{}}
+	s := &Server{Conf: filepath.Join(l.dir, "conf"), State: filepath.Join(l.dir, "state"), Memory: l.memory, Log: log, run: "a1", clusters: map[string]*cluster{}}
 	number := uint64(0)
 	return func(node string, do quorum.Op, word quorum.Word) quorum.Answer {
 		l.t.Helper()
 		number++
-		frame := appendAsk("web", "n", quorum.Request{Node: node, Do: do, Number: number, Witness: "x", Word: word.String()}, keysOf("one"))
+		frame := appendAsk("web", "n", quorum.Request{Node: node, Do: do, Number: number, Witness: "a1", Word: word.String()}, keysOf("one"))
 		a, _, err := parseSay(answered(l.t, s, frame), keysOf("one"))
 		if err != nil {
 			l.t.Fatal(err)

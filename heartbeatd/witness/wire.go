@@ -1,5 +1,5 @@
 // Package witness is the third machine of a cluster of two nodes, and the way to it: one UDP packet for a question, one for
-// the answer, signed with the cluster's authkeys as heartbeats are. What is decided is decided in heartbeatd/quorum.
+// the answer, signed as heartbeats are, but with keys of its own. What is decided is decided in heartbeatd/quorum.
 //
 // A question has the run of the witness, and a number that grows; an answer repeats what the question had. So a recording
 // moves no baton, and tells no node anything.
@@ -8,6 +8,7 @@ package witness
 import (
 	"errors"
 	"strconv"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/message"
@@ -98,7 +99,8 @@ func parseSay(frame []byte, keys *message.Keys) (a quorum.Answer, nonce string, 
 		return a, "", err
 	}
 	run, number, err := numbers(m)
-	if err != nil || m.Get("t") != typeSay {
+	// The node repeats this field in a request that it may sign with the cluster's key, so it must not be free text.
+	if err != nil || m.Get("t") != typeSay || strings.Trim(m.Get("witness"), "0123456789abcdef") != "" {
 		return a, "", errWire
 	}
 	return quorum.Answer{Run: run, Number: number, Witness: m.Get("witness"), Holder: m.Get("holder"), Done: m.Get("done") == "1",

@@ -60,8 +60,7 @@ func (l *lab) cluster(name, secret string) {
 }
 
 func (l *lab) answers(cluster, node string, keys *message.Keys, limit time.Duration) bool {
-	_, answered := look(l.addr, cluster, node, keys, seal.No, limit)
-	return answered
+	return look(l.addr, cluster, node, keys, seal.No, limit).Answers
 }
 
 // node asks until it has an answer.
@@ -134,18 +133,18 @@ func TestRecording(t *testing.T) {
 	l.cluster("web", "one")
 	log := hlog.New(hlog.Options{Entity: "witness"}, hlog.Config{Facility: hlog.NoFacility, Stderr: io.Discard})
 	defer log.Close()
-	s := &Server{Conf: filepath.Join(l.dir, "conf"), State: filepath.Join(l.dir, "state"), Log: log, run: "x", clusters: map[string]*cluster{}}
+	s := &Server{Conf: filepath.Join(l.dir, "conf"), State: filepath.Join(l.dir, "state"), Log: log, run: "a1", clusters: map[string]*cluster{}}
 	do := func(number uint64, op quorum.Op, run string) []byte {
 		return appendAsk("web", "n", quorum.Request{Node: "serv-a", Do: op, Run: 1, Number: number, Witness: run}, keysOf("one"))
 	}
-	if _, _, err := s.answer(appendAsk("web", "n", quorum.Request{Node: "serv-b", Do: quorum.Free, Number: 1, Witness: "x"}, keysOf("one")), ""); err != nil {
+	if _, _, err := s.answer(appendAsk("web", "n", quorum.Request{Node: "serv-b", Do: quorum.Free, Number: 1, Witness: "a1"}, keysOf("one")), ""); err != nil {
 		t.Fatal(err)
 	}
-	take, free := do(1, quorum.Take, "x"), do(2, quorum.Free, "x")
+	take, free := do(1, quorum.Take, "a1"), do(2, quorum.Free, "a1")
 	for i, c := range []struct {
 		frame []byte
 		want  string
-	}{{take, "serv-a"}, {take, "serv-a"}, {free, ""}, {take, ""}, {do(3, quorum.Take, "x"), "serv-a"}, {free, "serv-a"}, {do(9, quorum.Free, "w"), "serv-a"}} {
+	}{{take, "serv-a"}, {take, "serv-a"}, {free, ""}, {take, ""}, {do(3, quorum.Take, "a1"), "serv-a"}, {free, "serv-a"}, {do(9, quorum.Free, "w"), "serv-a"}} {
 		if _, _, err := s.answer(c.frame, ""); err != nil {
 			t.Fatal(err)
 		}
@@ -174,7 +173,7 @@ func TestIdentityOfAMachineIsTransmitted(t *testing.T) {
 	if got, _, err := parseAsk(appendAsk("web", "n", r, keys), keys); got != r {
 		t.Errorf("got %+v (%v), want %+v", got, err, r)
 	}
-	a := quorum.Answer{Witness: "w.1", Refused: true, Duplicate: "10.0.0.1"}
+	a := quorum.Answer{Witness: "a1", Refused: true, Duplicate: "10.0.0.1"}
 	if got, _, err := parseSay(appendSay("n", a, keys), keys); got != a {
 		t.Errorf("got %+v (%v), want %+v", got, err, a)
 	}

@@ -21,13 +21,11 @@ type Env struct {
 	Mirrors func() config.Mirrors
 	// InterfaceOf finds the interface of a virtual IP for which haresources names none; "" if there is none.
 	InterfaceOf func(netip.Addr) string
-	// Witness asks the witness of haext.cf whether it is there.
-	Witness func(c *config.Config) bool
-	// WitnessDisk asks it what is wrong with its disk; "" means nothing.
-	WitnessDisk func(c *config.Config) string
+	// Witness asks the witness host of haext.cf.
+	Witness func(c *config.Config) WitnessState
 	// WatchdogInUse says which other program has the watchdog open; "" means none.
 	WatchdogInUse func(device string) (problem, remedy string)
-	// Bucket replaces Witness and WitnessDisk for a witness in a bucket, and reports why it cannot be used.
+	// Bucket replaces Witness for a witness in a bucket, and reports why it cannot be used.
 	Bucket func(c *config.Config) error
 
 	// Answering finds out which addresses are in use on the network by other
@@ -56,4 +54,11 @@ type AddressAnswer struct {
 type UnitProblem struct {
 	Resource     int // in its group
 	Text, Remedy string
+}
+
+// WitnessState is what a request to a witness host has shown.
+type WitnessState struct {
+	Answers        bool
+	Disk           string // This is the problem of its disk, or "".
+	HasClusterKeys bool   // It answers with the nodes' own keys, and not with those derived for it.
 }

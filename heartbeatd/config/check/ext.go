@@ -118,13 +118,23 @@ func (k *checker) quorum() {
 	case q.Policy == quorum.Ignore || q.Witness == "":
 	case q.HasBucket():
 		k.bucket()
-	case k.env.Witness != nil && !k.env.Witness(k.c):
+	case k.env.Witness != nil:
+		k.witnessHost(k.env.Witness(k.c))
+	}
+}
+
+func (k *checker) witnessHost(state WitnessState) {
+	q := &k.c.Ext.Quorum
+	if !state.Answers {
 		k.warn(q.WitnessPos, fmt.Sprintf("witness: %q does not answer (no heartbeatd --witness on port %d?)", q.Witness, q.Port),
-			"start the witness on that host, with this cluster's authkeys in /etc/ha.d/witness/"+ha.Cluster)
-	case k.env.WitnessDisk != nil:
-		if problem := k.env.WitnessDisk(k.c); problem != "" {
-			k.warn(q.WitnessPos, fmt.Sprintf("witness: %q still votes, but its disk needs repair: %s", q.Witness, problem), "repair /var/lib/heartbeat on the witness")
-		}
+			"start the witness on that host, with the output of hb_keygen --witness in /etc/ha.d/witness/"+k.c.HA.Cluster+"/authkeys")
+	}
+	if state.Disk != "" {
+		k.warn(q.WitnessPos, fmt.Sprintf("witness: %q still votes, but its disk needs repair: %s", q.Witness, state.Disk), "repair /var/lib/heartbeat on the witness")
+	}
+	if state.HasClusterKeys {
+		k.warn(q.WitnessPos, fmt.Sprintf("witness: %q has the cluster's own key, with which it could command the nodes and decrypt their messages", q.Witness),
+			`run "hb rekey" once both nodes have 0.7.0 or later; the witness then gets a key that can only vote`)
 	}
 }
 

@@ -34,7 +34,7 @@ func (c *Change) load(ctx context.Context) error {
 	if witness := c.witness(); witness != "" {
 		var err error
 		if c.keysByHand, err = c.s.ReachWitnessForKeys(ctx, c.conf.Ext.Quorum); err != nil {
-			return fmt.Errorf("the witness needs the new authkeys: %w\nIf you have copied the file there yourself, use --without=%s", err, witness)
+			return fmt.Errorf("the witness needs new keys: %w\nIf you have copied the output of hb_keygen --witness there yourself, use --without=%s", err, witness)
 		}
 	}
 	if c.Options.Services == allServices {

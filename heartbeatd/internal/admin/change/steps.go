@@ -145,12 +145,16 @@ func (c *Change) transition(from, to map[string]files.Set) (steps []run.Step) {
 	nodes := slices.Clone(c.nodes)
 	slices.SortStableFunc(nodes, func(a, b *node) int { return GroupsOn(a.view, a.name) - GroupsOn(b.view, b.name) })
 	if witness := c.witness(); witness != "" && c.keysByHand {
-		steps = append(steps, run.Step{Text: "If the witness " + witness + " needs the new authkeys, wait until you have copied the file.", Run: func(ctx context.Context) error {
+		steps = append(steps, run.Step{Text: "If the witness " + witness + " needs new keys, wait until you have copied the file.", Run: func(ctx context.Context) error {
 			return c.s.CarryKeys(ctx, c.conf, from[c.s.Local][config.AuthkeysName], to[c.s.Local][config.AuthkeysName])
 		}})
 	} else if witness != "" {
-		steps = append(steps, run.Step{Text: "Copy authkeys to the witness " + witness + ".", Run: func(ctx context.Context) error {
-			return c.s.On(witness).WritePrivate(ctx, WitnessKeys(c.conf), to[c.s.Local][config.AuthkeysName])
+		steps = append(steps, run.Step{Text: "Give the witness " + witness + " its new keys.", Run: func(ctx context.Context) error {
+			text, err := c.s.WitnessFile(ctx, to[c.s.Local][config.AuthkeysName])
+			if err != nil {
+				return err
+			}
+			return c.s.On(witness).WritePrivate(ctx, WitnessKeys(c.conf), text)
 		}})
 	}
 	var restarts, adjusts, reloads, downs []run.Step

@@ -135,7 +135,7 @@ func (l *local) Foresee(texts map[string]string) (list, warnings []storage.Refus
 	return list, warnings
 }
 
-// CheckWitness fails on a first run, because the witness can only be given the cluster's secret once that exists.
+// CheckWitness fails on a first run, because the witness can only be given its key once the cluster's exists.
 func (l *local) CheckWitness(ctx context.Context) error {
 	conf, found := config.Load(sysenv.Files(l.dir), l.Env())
 	if !found.Refused() && conf.Ext.Quorum.HasBucket() {
@@ -147,8 +147,8 @@ func (l *local) CheckWitness(ctx context.Context) error {
 	if found.Refused() || conf.Ext.Quorum.Witness == "" || witness.Reached(conf) {
 		return nil
 	}
-	return fmt.Errorf(`the witness %s does not answer, or does not have this cluster's secret yet. Install heartbeatd there, allow UDP port %[5]d in its firewall, and run there:
+	return fmt.Errorf(`the witness %s does not answer, or does not have its key for this cluster yet. Install heartbeatd there, allow UDP port %[4]d in its firewall, and run there:
   install -d -m 700 /etc/ha.d/witness/%[2]s
-  scp %s:%s/authkeys /etc/ha.d/witness/%[2]s/authkeys
-  systemctl enable --now heartbeat-witness`, conf.Ext.Quorum.Witness, conf.HA.Cluster, l.name, l.dir, conf.Ext.Quorum.Port)
+  ssh %[3]s hb_keygen --witness | install -m 600 /dev/stdin /etc/ha.d/witness/%[2]s/authkeys
+  systemctl enable --now heartbeat-witness`, conf.Ext.Quorum.Witness, conf.HA.Cluster, l.name, conf.Ext.Quorum.Port)
 }

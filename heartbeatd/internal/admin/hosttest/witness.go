@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -12,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/witness"
 )
 
 // This file models a witness that never has to vote.
@@ -44,7 +46,9 @@ func (w *World) witnessAnswers(conf *config.Config) bool {
 	n := w.Nodes[conf.Ext.Quorum.Witness]
 	if n != nil && !n.Off && conf.Ext.Quorum.Port != config.WitnessPort {
 		theirs, _ := config.ParseAuthkeys(config.AuthkeysName, []byte(n.Files[WitnessDir+"/"+conf.HA.Cluster+".authkeys"]), 0o600)
-		return theirs != nil && accepts(theirs, conf.Keys) && accepts(conf.Keys, theirs)
+		return theirs != nil && slices.ContainsFunc([]*message.Keys{witness.Keys(conf.Keys), conf.Keys}, func(ours *message.Keys) bool {
+			return accepts(theirs, ours) && accepts(ours, theirs)
+		})
 	}
 	return n != nil && !n.Off && n.Units[WitnessUnit] != nil && n.Units[WitnessUnit].Running &&
 		n.Files[path.Join(Dir, "witness", conf.HA.Cluster, config.AuthkeysName)] != ""

@@ -9,15 +9,37 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/witness"
 )
 
-// This file is for a witness on which hb has no login. The operator carries a file there, and hb asks the witness until
-// it uses that file.
+// This file gives a witness its keys. Where hb has no login, the operator carries a file there, and hb asks the witness
+// until it uses that file.
 
 // carryTime is how long the operator may take.
 const carryTime = time.Hour
+
+// WitnessFile returns the file that a witness needs for the nodes' authkeys. A node with 0.6.0 derives no keys, so its
+// witness needs authkeys itself. A node that cannot be asked does not count, because a key cannot be taken back.
+func (s *Session) WitnessFile(ctx context.Context, authkeys string) (string, error) {
+	for _, node := range s.Nodes {
+		if s.Unreachable(node) != nil {
+			continue
+		}
+		if software, err := s.software(ctx, node); err != nil {
+			return "", err
+		} else if software.Program == host.Heartbeatd && !software.AtLeast("0.7.0") {
+			return authkeys, nil
+		}
+	}
+	keys, _ := config.ParseAuthkeys(config.AuthkeysName, []byte(authkeys), 0o600)
+	if keys == nil {
+		return "", errors.New(`authkeys has a mistake; "hb check" names it`)
+	}
+	return witness.KeyFile(keys), nil
+}
 
 // NoteWitnessByHand records whether the operator gives the witness its keys. Later verbs then try no login there.
 func (s *Session) NoteWitnessByHand(ctx context.Context, q config.QuorumLines, byHand bool) error {
@@ -55,11 +77,15 @@ func (s *Session) CarryKeys(ctx context.Context, conf *config.Config, old, next 
 	file := "/run/" + name
 	waiting, err := s.witnessLacks(ctx, conf, old, next)
 	if err == nil && waiting != "" {
-		if err := s.Here.WriteForOperator(ctx, file, []byte(next)); err != nil {
+		var text string
+		if text, err = s.WitnessFile(ctx, next); err != nil {
+			return err
+		}
+		if err := s.Here.WriteForOperator(ctx, file, []byte(text)); err != nil {
 			return err
 		}
 		if old == "" {
-			s.Printf("    Copy %s, which has the cluster's key, and the program /usr/sbin/heartbeatd from %s into one directory on %s.\n"+
+			s.Printf("    Copy %s, which has the witness's key, and the program /usr/sbin/heartbeatd from %s into one directory on %s.\n"+
 				"    Keep the mode 600, allow UDP port %d, and run in that directory, as any user:\n        ./heartbeatd --witness --dir=. %[4]d", file, s.Local, q.Witness, q.Port)
 		} else {
 			s.Printf("    Copy %s from %s over %s in the directory of the witness on %s. Keep the mode 600. The witness needs no restart.", file, s.Local, name, q.Witness)

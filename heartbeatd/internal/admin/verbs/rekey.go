@@ -21,7 +21,7 @@ import (
 
 var rekeyVerb = verb{
 	Name: "rekey", Summary: "replace the secrets of the cluster",
-	Details: `This verb replaces the key in authkeys on all nodes and the witness, in three phases, so that no heartbeat is lost.
+	Details: `This verb replaces the key in authkeys on all nodes, in three phases, so that no heartbeat is lost. A witness gets a key that is derived from it.
 It then gives each mirror a new shared-secret. The services keep running, but an encrypted mirror reconnects, and writes may wait for that.
 For a witness that was added as HOST:PORT, it twice writes a file and waits until you have copied it there.
 All nodes must be up. To change the password of a fence device, edit ha.cf and run "hb apply".`,

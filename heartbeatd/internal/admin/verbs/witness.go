@@ -22,8 +22,10 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/setup"
+	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/getopt"
 )
 
@@ -33,7 +35,7 @@ var witnessVerb = verb{
 Both nodes need a watchdog device. This verb replaces any other witness, and gives the cluster the settings of "hb init --witness", including the shorter timings.
 It keeps and names each value that you have changed. The services keep running.
 
-HOST needs the package heartbeatd, an ssh login from one of the nodes (as root, or write USER@HOST), and UDP port 694. This verb gives HOST the cluster's key, and starts the witness there.
+HOST needs the package heartbeatd, an ssh login from one of the nodes (as root, or write USER@HOST), and UDP port 694. This verb gives HOST a key that can only vote, and starts the witness there.
 "hb rekey" needs the ssh login again.
 
 HOST:PORT needs neither a login nor root. Unless a witness already answers there, this verb writes a file with the key, prints the command to run on HOST, and waits for up to an hour.
@@ -268,6 +270,10 @@ func (c *call) prepareWitness(ctx context.Context, conf *config.Config, authkeys
 	if err := c.checkWitnessHost(ctx, name, conf); err != nil {
 		return nil, err
 	}
+	keys, err := c.keysFor(ctx, name, conf, authkeys)
+	if err != nil {
+		return nil, err
+	}
 	start := func(ctx context.Context) error {
 		if err := c.NoteWitnessByHand(ctx, conf.Ext.Quorum, false); err != nil {
 			return err
@@ -277,7 +283,7 @@ func (c *call) prepareWitness(ctx context.Context, conf *config.Config, authkeys
 				return err
 			}
 		}
-		if err := c.On(name).WritePrivate(ctx, change.WitnessKeys(conf), authkeys); err != nil {
+		if err := c.On(name).WritePrivate(ctx, change.WitnessKeys(conf), keys); err != nil {
 			return err
 		}
 		return c.On(name).StartWitness(ctx)
@@ -290,7 +296,7 @@ func (c *call) prepareWitness(ctx context.Context, conf *config.Config, authkeys
 			return fmt.Sprintf("the witness does not answer; open UDP port %d on %s", conf.Ext.Quorum.Port, name), nil
 		})
 	}
-	return []run.Step{{Text: "Copy authkeys to " + name + ", and start the witness there.", Run: start}, {Text: "Check that the witness answers.", Run: check}}, nil
+	return []run.Step{{Text: "Give " + name + " its key, and start the witness there.", Run: start}, {Text: "Check that the witness answers.", Run: check}}, nil
 }
 
 func (c *call) checkWitnessHost(ctx context.Context, name string, conf *config.Config) error {
@@ -309,15 +315,27 @@ func (c *call) checkWitnessHost(ctx context.Context, name string, conf *config.C
 	if problem, remedy := firewall.Obstacle(storage.Port{Number: conf.Ext.Quorum.Port, Protocol: "udp"}); err != nil || problem != "" {
 		return cmp.Or(err, fmt.Errorf("%s: %s; %s", name, problem, remedy))
 	}
+	return nil
+}
+
+// keysFor returns the file for the witness on the host name. One that has the cluster's own key keeps it: it has seen
+// that key, and hb check must go on advising hb rekey.
+func (c *call) keysFor(ctx context.Context, name string, conf *config.Config, authkeys string) (string, error) {
 	text, err := c.On(name).ReadText(ctx, change.WitnessKeys(conf))
-	if err != nil || text == "" {
-		return err
+	if err != nil {
+		return "", err
 	}
 	theirs, _ := config.ParseAuthkeys(config.AuthkeysName, []byte(text), 0o600)
-	if slices.ContainsFunc(plan.Fingerprints(theirs), func(key string) bool { return slices.Contains(plan.Fingerprints(conf.Keys), key) }) {
-		return nil
+	shares := func(keys *message.Keys) bool {
+		return slices.ContainsFunc(plan.Fingerprints(theirs), func(key string) bool { return slices.Contains(plan.Fingerprints(keys), key) })
 	}
-	return fmt.Errorf(`%s has other keys for a cluster with the name %s; set another name with "cluster NAME" in ha.cf, or remove %s there if no cluster uses it`,
+	switch {
+	case shares(conf.Keys):
+		return authkeys, nil
+	case text == "", shares(witness.Keys(conf.Keys)):
+		return c.WitnessFile(ctx, authkeys)
+	}
+	return "", fmt.Errorf(`%s has other keys for a cluster with the name %s; set another name with "cluster NAME" in ha.cf, or remove %s there if no cluster uses it`,
 		name, conf.HA.Cluster, change.WitnessKeys(conf))
 }
 
@@ -367,7 +385,7 @@ func (c *call) removeWitness(ctx context.Context) error {
 	if err == nil && q.HasBucket() {
 		c.Printf("You can now delete %s on both nodes, and the cluster's object in %s.", q.Bucket.Secrets, q.Witness)
 	} else if err == nil {
-		c.Printf("%s still has the cluster's key. If that host exists, delete %s there.", q.Witness, c.keysOnWitness(ctx, conf))
+		c.Printf("If the host %s still exists, delete %s there. If it got that key before release 0.7.0, also run \"hb rekey\".", q.Witness, c.keysOnWitness(ctx, conf))
 	}
 	return err
 }

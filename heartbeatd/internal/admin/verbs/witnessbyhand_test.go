@@ -6,13 +6,42 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+	"example.org/classicha.git/heartbeatd/witness"
 )
 
 const (
 	carriedKeys = "/run/linux-ha.authkeys"
 	keysThere   = hosttest.WitnessDir + "/linux-ha.authkeys"
 )
+
+func derivedFile(n *hosttest.Node) string {
+	keys, _ := config.ParseAuthkeys("authkeys", []byte(n.Files[hosttest.Dir+"/authkeys"]), 0o600)
+	return witness.KeyFile(keys)
+}
+
+func TestAWitnessGetsTheClustersKeyOnlyBesideAnOlderNode(t *testing.T) {
+	inBubble(t, pairAndWitnessHost, func(t *testing.T, w *hosttest.World) {
+		a, b := w.Nodes["a"], w.Nodes["b"]
+		want := func(line string, derived bool) {
+			t.Helper()
+			hb(t, w, "a", line)
+			got := w.Nodes["w"].Files[hosttest.Dir+"/witness/linux-ha/authkeys"]
+			if derived && got != derivedFile(a) || !derived && got != a.Files[hosttest.Dir+"/authkeys"] {
+				t.Errorf("after %s the witness has %q", line, got)
+			}
+		}
+		want("witness w -y", true)
+		want("witness w -y", true)
+		current := b.Installed.Version
+		b.Installed.Version = "0.6.0"
+		want("rekey -y", false)
+		b.Installed.Version = current
+		want("witness w -y", false)
+		want("rekey -y", true)
+	})
+}
 
 // carry runs a verb while an operator copies each file to the witness. It returns the number of copies.
 func carry(t *testing.T, w *hosttest.World, line string) (copies int) {
@@ -25,7 +54,7 @@ func carry(t *testing.T, w *hosttest.World, line string) (copies int) {
 		}
 	}
 	said := hb(t, w, "a", line)
-	if keys := a.Files[hosttest.Dir+"/authkeys"]; witness.Files[keysThere] != keys || a.Files[carriedKeys] != "" || strings.Contains(said, keys[len(keys)-12:len(keys)-1]) {
+	if keys := derivedFile(a); witness.Files[keysThere] != keys || a.Files[carriedKeys] != "" || strings.Contains(said, keys[len(keys)-12:len(keys)-1]) {
 		t.Errorf("after %s, the witness has %q, and hb has said %s", line, witness.Files[keysThere], said)
 	}
 	if slices.ContainsFunc(w.Trace, func(request string) bool { return strings.HasPrefix(request, "w.") }) {
