@@ -12,10 +12,10 @@ const (
 	OptionTLSPeerName = "tls-peer-name"
 )
 
-// tlsTable has the one word of drbd.conf that DRBD 8.4 does not know.
+// tlsTable has the one word of drbd.conf that DRBD 8.4 does not know. Without it, two drbdd agree on TLS by themselves.
 var tlsTable = []OptionDef{
-	{Section: SectionNet, Name: OptionTLS, Type: Bool, Default: "no", Applies: Extension, Since: "9.2.6",
-		Meaning: "encrypt the connection with TLS 1.3"},
+	{Section: SectionNet, Name: OptionTLS, Type: Bool, Applies: Extension, Since: "9.2.6",
+		Meaning: "require or refuse TLS 1.3"},
 }
 
 // tlsNames are not valid in drbd.conf: drbdadm takes their values from the host sections.
@@ -52,12 +52,15 @@ func (h *Host) tlsName() string {
 	return strings.Join(slices.Sorted(slices.Values(h.Names)), ",")
 }
 
-// withTLS completes the options of a connection. It leaves tls no out, which an older running drbdd would refuse.
+// withTLS completes the options of a connection.
 func (c *Config) withTLS(r *Resource, opts []Option) []Option {
+	_, set := Last(opts, OptionTLS)
 	opts = slices.DeleteFunc(opts, func(o Option) bool { return o.Name == OptionTLS })
 	own, peer, on := c.TLSNames(r)
 	if on {
 		opts = append(opts, Option{Name: OptionTLS, Value: "yes"})
+	} else if set {
+		opts = append(opts, Option{Name: OptionTLS, Value: "no"})
 	}
 	if own != "" {
 		opts = append(opts, Option{Name: OptionTLSName, Value: own}, Option{Name: OptionTLSPeerName, Value: peer})

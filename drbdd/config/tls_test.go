@@ -11,7 +11,7 @@ func TestTLSArguments(t *testing.T) {
 	for body, want := range map[string]string{
 		"net { tls yes; }":          "--tls=yes --tls-name=alpha --tls-peer-name=bravo",
 		"net { tls; }":              "--tls=yes --tls-name=alpha --tls-peer-name=bravo",
-		"net { tls yes; tls no; }":  "", // A running drbdd of an older release would refuse --tls=no.
+		"net { tls yes; tls no; }":  "--tls=no",
 		"net { connect-int 20; }  ": "--connect-int=20",
 	} {
 		conf, found := accepted(t, inResource(body))

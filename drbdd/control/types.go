@@ -103,7 +103,7 @@ type Resource struct {
 // Encryption describes the TLS of a connection. It is the zero value if there is no connection, or one in clear text.
 type Encryption struct {
 	Cipher string `json:"cipher"`
-	Keys   string `json:"keys"` // "shared-secret" or "certificates"
+	Keys   string `json:"keys"` // "shared-secret", "certificates", "cram-hmac-alg" or "none"
 }
 
 // Certificates describes the files that the next connection will use.

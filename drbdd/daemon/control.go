@@ -397,7 +397,7 @@ func (s *Server) netOptions(ctx context.Context, r *resource, q control.Request)
 	r.mu.Lock()
 	m := options.Merge(config.SectionNet, r.net, q.Options, q.Defaults)
 	configured := r.net != nil
-	keysChange := !sameTLS(s.tlsConfig(r.net, r.local, r.remote), s.tlsConfig(m, r.local, r.remote))
+	keysChange := r.net[config.OptionTLS] != m[config.OptionTLS] || !sameTLS(s.tlsConfig(r.net, r.local, r.remote), s.tlsConfig(m, r.local, r.remote))
 	r.mu.Unlock()
 	if !configured && q.Keep {
 		// The old syncer comes before net: what it says waits for connect.

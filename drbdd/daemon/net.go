@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/control/options"
 	"example.org/classicha.git/drbdd/peer"
 	"example.org/classicha.git/drbdd/replica"
@@ -46,7 +47,7 @@ func (r *resource) dial(o replica.NetOptions) {
 	cfg := peer.Config{
 		Local: l, Remote: p, ConnectInt: o.ConnectInt, PingTimeout: o.PingTimeout, Timeout: o.Timeout, SockCheckTimeo: sock.Check,
 		SndBuf: int(sock.SendBuffer), RcvBuf: int(sock.ReceiveBuffer), Cork: sock.Cork, CramAlg: sock.AuthAlg, Secret: sock.Secret,
-		TLS: r.s.tlsConfig(words, local, remote), Features: r.s.set.Features, Pool: r.recvPool, Ring: r.ring,
+		TLS: r.s.tlsConfig(words, local, remote), OfferTLS: words[config.OptionTLS] == "", Features: r.s.set.Features, Pool: r.recvPool, Ring: r.ring,
 		Log: func(level peer.Level, text string) {
 			l := replica.Info
 			switch level {

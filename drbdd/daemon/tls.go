@@ -13,7 +13,7 @@ import (
 	"example.org/classicha.git/internal/tlskeys"
 )
 
-// tlsConfig returns the keys that the options of a connection ask for, or nil for clear text. A drbdsetup that is
+// tlsConfig returns the keys that the options of a connection ask for, or nil without tls yes. A drbdsetup that is
 // called by hand may give no names; the addresses then stand in for them.
 func (s *Server) tlsConfig(words map[string]string, local, remote string) *tlskeys.Config {
 	if words[config.OptionTLS] != "yes" {

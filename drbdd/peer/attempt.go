@@ -169,13 +169,7 @@ func (a *attempt) secure(act meet.Secure) {
 	}
 	data, meta := a.tls[act.Data], a.tls[act.Meta]
 	a.wg.Go(func() {
-		ev := meet.Secured{OK: true}
-		if err := secure(a.ctx, *a.c.cfg.TLS, data, meta); err != nil {
-			ev = meet.Secured{Text: err.Error()}
-		} else {
-			e := data.encryption()
-			ev.Text = fmt.Sprintf("The connection is encrypted with TLS 1.3 (%s) and authenticated by %s", e.Cipher, e.Keys)
-		}
+		ev := a.c.cfg.secure(a.ctx, data, meta)
 		a.post(func() meet.Event { return ev })
 	})
 }

@@ -36,8 +36,9 @@ type Config struct {
 
 	CramAlg, Secret string // cram-hmac-alg ("" = no authentication) and shared-secret
 	Features        wire.Feature
-	// TLS has the keys of tls yes. It is nil for a connection in clear text.
-	TLS *tlskeys.Config
+	// TLS has the keys of tls yes. Without it, OfferTLS encrypts if the peer offers that too.
+	TLS      *tlskeys.Config
+	OfferTLS bool
 	// MinVersion and MaxVersion narrow the protocol versions; 0 = all that we speak.
 	MinVersion, MaxVersion int
 

@@ -22,6 +22,8 @@ type Connector struct {
 
 	listenErr atomic.Pointer[error] // of the last attempt
 
+	tlsFailures int // So many attempts in a row have ended without a session after both hosts had offered TLS. It belongs to run.
+
 	mu  sync.Mutex
 	acc *acceptor // of the attempt under way
 }
@@ -119,15 +121,19 @@ func (c *Connector) attempt() meet.Action {
 		c.cfg.Log(Err, err.Error())
 		return meet.Retry{Reason: err.Error()}
 	}
+	mc.Features.TLS = c.offersTLS()
 	a := newAttempt(c, meet.New(mc))
 	last := a.run()
+	if mc.Features.TLS && a.tls != nil {
+		c.tlsFailures++
+	}
 	if end, ok := last.(meet.Established); ok {
 		s, err := newSession(&c.cfg, c.h, end, a.conns[end.Data], a.conns[end.Meta])
 		if err != nil {
 			c.cfg.Log(Err, err.Error())
 			return meet.Retry{Reason: err.Error()}
 		}
-		if c.cfg.TLS != nil {
+		if a.tls != nil {
 			s.encrypt(a.tls[end.Data], a.tls[end.Meta])
 		}
 		if !c.tell(true, func() { c.h.Up(s) }) {

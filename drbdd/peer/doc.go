@@ -16,7 +16,7 @@
 // and goes out in one system call for all that waits at a Flush; while nothing is in
 // the way, Flush does that call itself.
 //
-// With Config.TLS, crypto/tls runs a handshake on each socket (tlshandshake.go). The same reader and writer then
+// With TLS, crypto/tls runs a handshake on each socket (tlshandshake.go). The same reader and writer then
 // encrypt and decrypt around their system calls (tlsio.go), so TLS adds no goroutine and no system call.
 //
 // Sections named in comments are those of the specification drbd-wire.

@@ -126,10 +126,10 @@ func accept(t testing.TB, l *net.TCPListener) *net.TCPConn {
 	return conn
 }
 
-// Two resources have the same keys, and a relay has exchanged their meta sockets.
-func TestTLSSocketsOfDifferentSessionsAreRefused(t *testing.T) {
+// sockets returns both ends of four connections.
+func sockets(t *testing.T) (clients, servers [4]*tlsHandshake) {
+	t.Helper()
 	l := listenOnLoopback(t)
-	var clients, servers [4]*tlsHandshake
 	for i := range clients {
 		conn, err := net.DialTCP("tcp", nil, l.Addr().(*net.TCPAddr))
 		if err != nil {
@@ -138,11 +138,17 @@ func TestTLSSocketsOfDifferentSessionsAreRefused(t *testing.T) {
 		t.Cleanup(func() { _ = conn.Close() })
 		clients[i], servers[i] = &tlsHandshake{conn: conn, role: tlskeys.Client}, &tlsHandshake{conn: accept(t, l), role: tlskeys.Server}
 	}
+	return clients, servers
+}
+
+// Two resources have the same keys, and a relay has exchanged their meta sockets.
+func TestTLSSocketsOfDifferentSessionsAreRefused(t *testing.T) {
+	clients, servers := sockets(t)
 	var wg sync.WaitGroup
 	run := func(c *tlskeys.Config, data, meta *tlsHandshake) {
 		wg.Go(func() {
-			if err := secure(t.Context(), *c, data, meta); err == nil || !strings.Contains(err.Error(), "do not lead to the same peer") {
-				t.Errorf("got %v", err)
+			if got := (&Config{TLS: c}).secure(t.Context(), data, meta); got.OK || !strings.Contains(got.Text, "do not lead to the same peer") {
+				t.Errorf("got %+v", got)
 			}
 		})
 	}
@@ -210,8 +216,8 @@ func TestTLSWithOpenSSL(t *testing.T) {
 					t.Cleanup(func() { _ = conn.Close() })
 					h.conn = conn.(*net.TCPConn)
 				}
-				if err := h.run(t.Context()); err != nil || h.encryption().Cipher != suite {
-					t.Fatalf("handshake: %v, %+v", err, h.encryption())
+				if err := h.run(t.Context()); err != nil || new(Config).encryption(h).Cipher != suite {
+					t.Fatalf("handshake: %v, %+v", err, new(Config).encryption(h))
 				}
 				exchangeWithOpenSSL(t, h, in, out)
 			})

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/peer/internal/record"
+	"example.org/classicha.git/drbdd/peer/meet"
 	"example.org/classicha.git/internal/tlskeys"
 )
 
@@ -31,7 +32,7 @@ var updateKeysAfter uint64 = record.UpdateAfter
 // Encryption describes the TLS of a session. It is the zero value for a session in clear text.
 type Encryption struct {
 	Cipher string
-	Keys   string // "shared-secret" or "certificates"
+	Keys   string // It is "shared-secret" or "certificates" with tls yes, and otherwise "cram-hmac-alg" or "none".
 }
 
 // diagnosis is a failure whose cause this host knows. It is preferred to what the other socket reports as a consequence.
@@ -79,12 +80,29 @@ func (c *Config) checkKeys() error {
 	return nil
 }
 
-// secure runs both handshakes at the same time, as DRBD 9 does. It returns early if ctx ends.
-func secure(ctx context.Context, c tlskeys.Config, data, meta *tlsHandshake) error {
-	keys, err := c.Load(time.Now()) // The files are read each time, so that a renewed certificate needs no restart.
-	if err != nil {
-		return err
+// secure answers meet.Secure. It returns early if ctx ends.
+func (c *Config) secure(ctx context.Context, data, meta *tlsHandshake) meet.Secured {
+	keys, err := c.tlsKeys()
+	if err == nil {
+		err = shakeHands(ctx, keys, data, meta)
 	}
+	secret := c.Secret
+	if err == nil && c.TLS == nil {
+		secret, err = boundSecret(secret, data)
+	}
+	if err != nil {
+		return meet.Secured{Text: err.Error()}
+	}
+	e := c.encryption(data)
+	proof := " and authenticated by " + e.Keys
+	if e.Keys == noKeys {
+		proof = ", but the peer is not authenticated"
+	}
+	return meet.Secured{OK: true, Secret: secret, Text: fmt.Sprintf("The connection is encrypted with TLS 1.3 (%s)%s", e.Cipher, proof)}
+}
+
+// shakeHands runs both handshakes at the same time, as DRBD 9 does.
+func shakeHands(ctx context.Context, keys *tlskeys.Keys, data, meta *tlsHandshake) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var wg sync.WaitGroup
@@ -190,9 +208,16 @@ func (h *tlsHandshake) verify(state tls.ConnectionState) error {
 	return nil
 }
 
-func (h *tlsHandshake) encryption() Encryption {
+const noKeys = "none"
+
+func (c *Config) encryption(h *tlsHandshake) Encryption {
 	e := Encryption{Cipher: tls.CipherSuiteName(h.state.CipherSuite), Keys: "certificates"}
-	if h.state.NegotiatedProtocol == alpnDerived {
+	switch {
+	case c.TLS == nil && c.CramAlg == "":
+		e.Keys = noKeys
+	case c.TLS == nil:
+		e.Keys = "cram-hmac-alg"
+	case h.state.NegotiatedProtocol == alpnDerived:
 		e.Keys = "shared-secret"
 	}
 	return e

@@ -65,7 +65,7 @@ func (s *tlsStream) Read(p []byte) (int, error) {
 
 // encrypt makes a session that has not started yet use the keys of these handshakes.
 func (s *Session) encrypt(data, meta *tlsHandshake) {
-	s.Encryption = data.encryption()
+	s.Encryption = s.cfg.encryption(data)
 	for i, h := range []*tlsHandshake{data, meta} {
 		s.in[i].tls = h.stream.in
 		s.out[i].tls, s.out[i].call = &encryptor{out: h.stream.out}, s.out[i].sendEncrypted

@@ -29,8 +29,8 @@ func sessionWithIdlePeer(t *testing.T, n *node, encrypted bool) (*Session, *net.
 		var wg sync.WaitGroup
 		for keys, h := range map[*tlskeys.Config][2]*tlsHandshake{derivedKeys(t, "a", "b"): own, derivedKeys(t, "b", "a"): peers} {
 			wg.Go(func() {
-				if err := secure(t.Context(), *keys, h[0], h[1]); err != nil {
-					t.Error(err)
+				if got := (&Config{TLS: keys}).secure(t.Context(), h[0], h[1]); !got.OK {
+					t.Error(got.Text)
 				}
 			})
 		}

@@ -134,8 +134,14 @@ const (
 	imagesOffset = confirmsOffset - len(imagesMark)
 )
 
+// tlsMark precedes imagesMark in the packet of a node that announces Features.TLS.
+const (
+	tlsMark   = "drbdd:t1"
+	tlsOffset = imagesOffset - len(tlsMark)
+)
+
 // Features is P_CONNECTION_FEATURES. Its reserved fields are zero when sent and
-// ignored when received, but for the three marks.
+// ignored when received, but for the marks.
 type Features struct {
 	Min, Max uint32 // protocol versions
 	Flags    Feature
@@ -145,6 +151,8 @@ type Features struct {
 	Confirms bool
 	// Images says that the node recognizes an image of the other node's disk, or of a replaced disk.
 	Images bool
+	// TLS says that the node starts TLS after this packet if its peer offers that too.
+	TLS bool
 }
 
 // OwnFeatures is our announcement with those flags.
@@ -168,6 +176,9 @@ func (f Features) Append(b []byte) []byte {
 	if f.Images {
 		copy(b[len(b)-featuresSize+imagesOffset:], imagesMark)
 	}
+	if f.TLS {
+		copy(b[len(b)-featuresSize+tlsOffset:], tlsMark)
+	}
 	return b
 }
 
@@ -180,7 +191,8 @@ func ParseFeatures(_ Dialect, b []byte) (Features, error) {
 	ordered := string(b[featuresSize-len(orderedMark):]) == orderedMark
 	confirms := string(b[confirmsOffset:][:len(confirmsMark)]) == confirmsMark
 	images := string(b[imagesOffset:][:len(imagesMark)]) == imagesMark
-	return Features{Min: be.Uint32(b), Flags: Feature(be.Uint32(b[4:])), Max: be.Uint32(b[8:]), Ordered: ordered, Confirms: confirms, Images: images}, nil
+	return Features{Min: be.Uint32(b), Flags: Feature(be.Uint32(b[4:])), Max: be.Uint32(b[8:]), Ordered: ordered, Confirms: confirms, Images: images,
+		TLS: string(b[tlsOffset:][:len(tlsMark)]) == tlsMark}, nil
 }
 
 func (f Features) String() string {

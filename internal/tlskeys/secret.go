@@ -69,12 +69,26 @@ func (c Config) FromSecret() (*Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: c.Name}, NotBefore: time.Unix(0, 0), NotAfter: time.Unix(0, 0)}
+	return selfSigned(c.Name, key, c.verifyDerived)
+}
+
+// Anonymous returns a new key that proves nothing, and accepts any peer.
+func Anonymous() (*Keys, error) {
+	_, key, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return nil, err
+	}
+	identity, err := selfSigned("drbdd", key, func([]*x509.Certificate) error { return nil })
+	return &Keys{Derived: identity}, err
+}
+
+func selfSigned(name string, key ed25519.PrivateKey, verify func([]*x509.Certificate) error) (*Identity, error) {
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, NotBefore: time.Unix(0, 0), NotAfter: time.Unix(0, 0)}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, err
 	}
-	return &Identity{Certificate: tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, Verify: c.verifyDerived}, nil
+	return &Identity{Certificate: tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, Verify: verify}, nil
 }
 
 func (c Config) verifyDerived(chain []*x509.Certificate) error {

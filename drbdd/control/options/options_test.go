@@ -79,6 +79,9 @@ func TestDefaultsAgree(t *testing.T) {
 	}
 	for _, o := range config.Options {
 		m := map[string]string{o.Name: Default(o)}
+		if o.Name == config.OptionTLS { // It has no default: without it, the peers negotiate.
+			m[o.Name] = "no"
+		}
 		switch o.Section {
 		case config.SectionNet:
 			if got, err := Net(m); err != nil || got != replica.DefaultNetOptions() {

@@ -33,7 +33,7 @@ func (l Level) String() string {
 	return fmt.Sprintf("level(%d)", uint8(l))
 }
 
-// Config is what a Machine needs to know. It does not change.
+// Config is what a Machine needs to know.
 type Config struct {
 	ConnectInt  time.Duration // connect-int: how long an attempt, and a wait, may take
 	PingTimeout time.Duration // ping-timeout: a quarter of what a step of the handshake may take
@@ -93,6 +93,8 @@ type (
 	Secured struct {
 		OK   bool
 		Text string
+		// Secret is the key for cram-hmac-alg from now on.
+		Secret string
 	}
 )
 

@@ -15,11 +15,17 @@ func (m *Machine) settled() {
 	m.do(Settled{m.data, m.meta})
 	m.dropQueue()
 	if m.cfg.TLS {
-		m.enter(securing, max(tlsTimeout, 4*m.cfg.PingTimeout))
-		m.do(Secure{m.data, m.meta})
+		m.secure()
 		return
 	}
 	m.sendFeatures()
+}
+
+// secure begins TLS. The features are then exchanged in it, also if they have been in clear text, and offer it no more.
+func (m *Machine) secure() {
+	m.cfg.Features.TLS = false
+	m.enter(securing, max(tlsTimeout, 4*m.cfg.PingTimeout))
+	m.do(Secure{m.data, m.meta})
 }
 
 // tlsTimeout is DRBD's default for timeout, which bounds the TLS handshakes of DRBD 9.
@@ -32,6 +38,7 @@ func (m *Machine) secured(ev Secured) {
 	case m.phase != securing:
 	case ev.OK:
 		m.log(Info, ev.Text)
+		m.cfg.Secret = ev.Secret
 		m.sendFeatures()
 	default:
 		text := "TLS handshake failed: " + ev.Text
@@ -101,6 +108,10 @@ func (m *Machine) gotFeatures(ev Got) {
 	peer, ok := ev.Body.(wire.Features)
 	if ev.Err != nil || !ok {
 		fail(fmt.Sprintf("expected ConnectionFeatures length: %d, received: %d", len(m.cfg.Features.Append(nil)), ev.Header.Length))
+		return
+	}
+	if m.cfg.Features.TLS && peer.TLS {
+		m.secure()
 		return
 	}
 	d, err := wire.Agree(m.cfg.Features, peer)

@@ -59,6 +59,7 @@ func Mirrors(dir string) config.Mirrors {
 	for _, r := range conf.Resources {
 		m.List = append(m.List, mirror(conf, r))
 		m.Findings = withDisabledFlushes(m.Findings, conf, r)
+		m.Findings = append(m.Findings, unauthenticated(conf, r)...)
 		secret, ok := drbd.Last(conf.Merged(r, drbd.SectionNet), "shared-secret")
 		if !ok {
 			continue
@@ -76,6 +77,22 @@ func Mirrors(dir string) config.Mirrors {
 		}
 	}
 	return m
+}
+
+// unauthenticated is only advice, because a direct cable needs no secret.
+func unauthenticated(conf *drbd.Config, r *drbd.Resource) config.Findings {
+	net := conf.Merged(r, drbd.SectionNet)
+	_, hasSecret := drbd.Last(net, "shared-secret")
+	_, usesSecret := drbd.Last(net, "cram-hmac-alg")
+	tls, chosen := drbd.Last(net, drbd.OptionTLS)
+	if hasSecret && usesSecret || chosen && tls.Yes() || len(r.Hosts) < 2 {
+		return nil
+	}
+	text := "the resource " + r.Name + " does not authenticate its peer, so a host with the peer's address can read and overwrite the disk"
+	if !chosen {
+		text += "; the encryption between two drbdd protects only against passive recording"
+	}
+	return config.Findings{{Level: config.Info, Pos: config.Pos(r.Pos), Text: text, Remedy: `run "hb tune", or set cram-hmac-alg and shared-secret on both nodes`}}
 }
 
 // withDisabledFlushes mentions each line that turns flushes off on this node, once. That is right for some disks, so it is only advice.

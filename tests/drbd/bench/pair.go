@@ -49,8 +49,12 @@ func newPair(ctx context.Context, script *rig.Script, p *plan, st stage, s subje
 	if st.disk != "" {
 		kind = diskKinds[st.disk]
 	}
-	if st.streaming && !strings.Contains(s.net, "tls") {
+	switch {
+	case strings.Contains(s.net, "tls"):
+	case st.streaming:
 		s.net += encrypted
+	default:
+		s.net += " tls no;"
 	}
 	pr.Rig = rig.New(script, rig.Options{
 		Program:  s.program,

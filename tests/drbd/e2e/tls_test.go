@@ -64,6 +64,20 @@ func TestTLSHidesTheDataAndRefusesChangedRecords(t *testing.T) {
 	if put(r.A, 0, marker); !x.saw(marker) || !x.saw(challenge) {
 		t.Fatal("the relay does not even see clear text")
 	}
+	r.Step("files that do not mention TLS")
+	for _, net := range []string{quickConnect, quickConnect + `cram-hmac-alg sha1; shared-secret "short";`} {
+		reconnect(net)
+		expectEncrypted(r, true)
+		if put(r.A, 0, marker); x.saw(marker) || x.saw(challenge) {
+			t.Errorf("with %s, the relay sees clear text", net)
+		}
+	}
+	x.refusesTLS.Store(true)
+	reconnect(quickConnect)
+	expectEncrypted(r, false)
+	x.refusesTLS.Store(false)
+
+	r.Step("tls yes")
 	reconnect(withTLS(keystest.Secret))
 	expectEncrypted(r, true)
 	put(r.A, 1, marker)
@@ -144,9 +158,13 @@ func TestTLSIsSwitchedNodeByNodeUnderLoad(t *testing.T) {
 	expectEncrypted(r, true)
 
 	r.Step("off")
-	adjust(r.B, quickConnect)
+	adjust(r.B, quickConnect+"tls no;")
 	adjust(r.A, quickConnect)
 	expectEncrypted(r, false)
+
+	r.Step("the default")
+	adjust(r.B, quickConnect)
+	expectEncrypted(r, true)
 	stop()
 	r.Equal("sda1", r.A.DeviceSize(0))
 	for _, n := range []*rig.Node{r.A, r.B} {

@@ -20,6 +20,8 @@ type relay struct {
 	r     *rig.Rig
 	wg    sync.WaitGroup
 	fault atomic.Pointer[func(record []byte) []byte]
+	// refusesTLS makes it close a connection at a handshake record, like a proxy that knows only DRBD's packets.
+	refusesTLS atomic.Bool
 
 	mu      sync.Mutex
 	streams []*bytes.Buffer
@@ -96,7 +98,7 @@ func (x *relay) forward(from io.Reader, to io.Writer) {
 	x.mu.Unlock()
 	for {
 		n, err := from.Read(buf)
-		if err != nil {
+		if err != nil || x.refusesTLS.Load() && bytes.Contains(buf[:min(n, 128)], []byte{22, 3, 1}) {
 			return
 		}
 		data := buf[:n]
