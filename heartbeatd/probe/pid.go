@@ -18,6 +18,7 @@ import (
 	"example.org/classicha.git/internal/pace"
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -68,7 +69,7 @@ type Process struct {
 
 // Hold finds the process whose number a file has. The error is one sentence.
 func Hold(file string) (*Process, error) {
-	f, err := os.OpenFile(file, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	f, err := infile.OpenRegular(file)
 	if err != nil {
 		return nil, fmt.Errorf("there is no process: %w", err)
 	}

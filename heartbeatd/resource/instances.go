@@ -3,7 +3,6 @@ package resource
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
+	"example.org/classicha.git/internal/infile"
 )
 
 // refreshInstances reloads systemd if an umbrella unit does not want the instances that the files define, and reports whether it has.
@@ -24,7 +24,7 @@ func (r *Runner) refreshInstances(ctx context.Context, u systemd.Unit) bool {
 	files, _ := filepath.Glob(r.root + services.ClusterFiles)
 	for _, file := range files {
 		dir := filepath.Dir(file)
-		startConf, _ := os.ReadFile(filepath.Join(dir, "start.conf"))
+		startConf, _ := infile.ReadRegular(filepath.Join(dir, "start.conf"), infile.Config)
 		if unit := services.AutoUnit(dir, string(startConf), func(file string) bool { return isExecutable(r.root + file) }); unit != "" {
 			defined = append(defined, unit)
 		}

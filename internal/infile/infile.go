@@ -84,22 +84,8 @@ func Read(path string, limit int64) ([]byte, error) {
 	return data, err
 }
 
-var errNotRegular = errors.New("it is not a regular file")
-
-// ReadRegular is Read for a path that was found in another program's files. It does not open anything else than a regular
-// file: reading a FIFO takes its data, and opening a device can rewind a tape or arm a watchdog.
-func ReadRegular(path string, limit int64) ([]byte, error) {
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() && !info.IsDir() && !isNull(info) {
-		return nil, &fs.PathError{Op: "read", Path: path, Err: errNotRegular}
-	}
-	return Read(path, limit)
-}
-
-// isNull recognizes the target of a masked unit, or of a setting that is turned off.
-func isNull(info fs.FileInfo) bool {
-	null, err := os.Stat(os.DevNull)
-	return err == nil && os.SameFile(info, null)
-}
+// ReadConfig is Read with the limit for a configuration file.
+func ReadConfig(path string) ([]byte, error) { return Read(path, Config) }
 
 // ReadAll is io.ReadAll with a limit.
 func ReadAll(r io.Reader, limit int64) ([]byte, error) {

@@ -123,6 +123,9 @@ func (a *audit) read(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if a.Root == "" && !slices.ContainsFunc(a.filesystems, func(f *filesystem) bool { return f.bind && !f.mounted }) {
+		file = name // ReadRegular must see whose links lead there.
+	}
 	data, err := infile.ReadRegular(file, infile.Config)
 	a.work.Add(int64(1 + len(data)/bytesPerStep))
 	return string(data), err

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"example.org/classicha.git/internal/infile"
 )
 
 // findFiles returns the files of a project and the COMPOSE_ settings of its .env file. The Compose tools look for their
@@ -21,7 +23,7 @@ func findFiles(path string) (dir string, files []string, settings map[string]str
 		dir, files = filepath.Dir(path), []string{path}
 	}
 	dotenv := filepath.Join(dir, ".env")
-	data, err := os.ReadFile(filepath.Clean(dotenv))
+	data, err := infile.ReadRegular(dotenv, infile.Config)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", nil, nil, err
 	}

@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
+
+	"example.org/classicha.git/internal/infile"
 )
 
 // This file evens out the versions of podman-compose. It looks at no version number, because distributions patch them.
@@ -38,7 +39,7 @@ func (p *project) profileOptions(ctx context.Context, setting string) (options [
 // allProfiles fails if it could miss a profile.
 func allProfiles(files []string) (profiles []string, err error) {
 	for _, file := range files {
-		data, err := os.ReadFile(filepath.Clean(file))
+		data, err := infile.ReadRegular(file, infile.Config)
 		if err != nil {
 			return nil, err
 		}

@@ -1,7 +1,6 @@
 package hbservice
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/services"
+	"example.org/classicha.git/internal/infile"
 )
 
 // This file is about Debian's layout of PostgreSQL, in which an upgrade leaves the old data beside the new. A node that has
@@ -25,7 +25,7 @@ func clustersOf(root string, words []string) (list []services.Version) {
 	for _, conf := range confs {
 		dir := filepath.Dir(conf)
 		major := filepath.Base(filepath.Dir(dir))
-		start, _ := os.ReadFile(filepath.Clean(dir + "/start.conf")) // Without the file, the cluster starts.
+		start, _ := infile.ReadRegular(dir+"/start.conf", infile.Config) // Without the file, the cluster starts.
 		if slices.ContainsFunc(words, func(word string) bool {
 			_, instance, named := strings.Cut(strings.TrimSuffix(word, ".service"), "@")
 			return services.Find(word).Instances && (instance == major+"-"+filepath.Base(dir) || !named && !startsByHand.Match(start))
