@@ -106,6 +106,9 @@ type Encryption struct {
 	Keys   string `json:"keys"` // "shared-secret", "certificates", "cram-hmac-alg" or "none"
 }
 
+// Required reports whether the connection is encrypted because of tls yes.
+func (e Encryption) Required() bool { return e.Keys == "shared-secret" || e.Keys == "certificates" }
+
 // Certificates describes the files that the next connection will use.
 type Certificates struct {
 	Problem string    `json:"problem,omitempty"` // It says why they cannot be used.

@@ -46,7 +46,7 @@ const usage = `usage: drbdd [-f FILE] [--SETTING=VALUE ...] [--reexec]
        drbdd --install | --uninstall
 
 drbdd replicates the block devices that drbdadm and drbdsetup configure.
-It encrypts the connection to another drbdd, unless drbd.conf says tls no.
+It encrypts the connection to another drbdd. In drbd.conf, tls yes requires that.
 
   -f FILE          read the settings from FILE instead of /etc/drbdd.cf
   --SETTING=VALUE  override a setting of that file, such as evict-after

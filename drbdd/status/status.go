@@ -123,7 +123,7 @@ func (p *statusPrinter) connection() {
 	if p.Verbose || congested {
 		p.field(6, "congested", yesNo(congested))
 	}
-	if e := p.r.Encryption; p.r.Encrypted() {
+	if e := p.r.Encryption; p.r.Encrypted() && (p.Verbose || e.Required()) { // Classic files keep DRBD's output.
 		p.field(6, "tls", "yes")
 		if p.Verbose {
 			p.field(6, "tls-keys", e.Keys)

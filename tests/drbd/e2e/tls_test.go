@@ -29,7 +29,7 @@ func expectEncrypted(r *rig.Rig, want bool) {
 		resources, err := n.Status("r0")
 		r.Must(err)
 		for part, text := range map[string]string{
-			"tls:yes":     n.Do("drbdadm", "status", "r0"),
+			"tls:yes":     n.Do("drbdsetup", "status", "--verbose", "r0"),
 			`"tls": true`: n.Do("drbdsetup", "status", "--json"),
 			`drbd_connection_tls{name="r0",conn_name="peer",peer_node_id="0"} 1`: status.Metrics(resources, "", ""),
 		} {
