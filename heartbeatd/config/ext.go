@@ -95,7 +95,7 @@ var ExtDirectives = []Directive{
 	{Name: "reset_clients", Once: true, Syntax: "never|planned|always", Default: "planned", Doc: "when the TCP clients of a virtual IP get a reset: at a planned stop, or also after a failover"},
 	{Name: "hold_clients", Once: true, Syntax: "no|yes", Default: "no", Doc: "in a switchover, new TCP connections to a virtual IP wait until the service is ready"},
 	{Name: "emergency", Once: true, Syntax: "reboot|exit|log", Default: "reboot", Doc: "what to do when a resource cannot be stopped, or a failfast program ends"},
-	{Name: "metrics", Once: true, Own: true, Whole: true, Syntax: "ADDRESS:PORT", Doc: "address and port on which Prometheus metrics are served"},
+	{Name: "metrics", Once: true, Own: true, Whole: true, Syntax: "[ADDRESS:]PORT", Doc: "port for Prometheus metrics and the status page, by default on the cluster address"},
 	{Name: "drill", Whole: true, Own: true, Syntax: "GROUP|all OPTION=VALUE...", Doc: "test after changes or on a schedule that the standby can start a group, as hb drill --standby does"},
 	{Name: "backup", Whole: true, Syntax: "GROUP every=TIME [timeout=TIME] /PROGRAM [ARGUMENT...]", Doc: "run a backup program on a snapshot of the group's mirror, on one node"},
 	{Name: "failover", Once: true, Own: true, Syntax: "per-node|per-group", Default: "per-node", Doc: "with two nodes: whether all groups of a preferred node move together, or each group on its own"},

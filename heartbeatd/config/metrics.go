@@ -2,6 +2,7 @@ package config
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.org/classicha.git/internal/metrics"
@@ -16,6 +17,9 @@ func parseMetrics(e *Ext, word, rest token, at func(token) Pos) ([]string, Findi
 		rest = word
 	}
 	address, wrong, write := metrics.Address(value, metricsPort)
+	if port, err := strconv.ParseUint(value, 10, 16); err == nil && port > 0 { // The daemon chooses the address.
+		address, wrong = strconv.FormatUint(port, 10), ""
+	}
 	if wrong != "" {
 		return nil, Findings{{Level: Fail, Refuse: true, Stage: StageExt, Pos: at(rest), Text: "metrics: " + wrong, Remedy: "write metrics " + write}}
 	}

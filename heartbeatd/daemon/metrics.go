@@ -2,10 +2,14 @@ package daemon
 
 import (
 	"context"
+	"net/netip"
+	"strings"
 	"sync"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -40,7 +44,20 @@ func (d *Daemon) serveMetrics() {
 			}
 			d.log.Log(level, text)
 		}}
+	if !strings.Contains(address, ":") {
+		media, groups := d.conf.HA.Media, resourceGroups(d.conf)
+		p.Host = func() netip.Addr { return evidence.ClusterAddress(media, groups) }
+	}
 	d.loop.Go(func() { p.Serve(d.loop.Context()) })
+}
+
+func resourceGroups(conf *config.Config) (groups []resource.Group) {
+	if conf.Resources != nil {
+		for _, g := range conf.Resources.Groups {
+			groups = append(groups, resource.FromConfig(g))
+		}
+	}
+	return groups
 }
 
 // viewEvery keeps the clients of the status port from occupying the loop.

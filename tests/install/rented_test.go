@@ -131,15 +131,14 @@ func lifeInAFile(f *fresh) {
 
 	f.bash("serv-a", "for n in $(seq 0 127); do [ -e /dev/loop$n ] || mknod /dev/loop$n b 7 $n; done") // The machines have no devtmpfs.
 	f.t.Log(f.bash("serv-a", "hb remove --all -y; curl -fsS --retry 5 --retry-all-errors http://127.0.0.1:8080/ >/dev/null"))
-	f.bash("serv-a", "hb init --node=serv-a=192.0.2.11 --vip=none --set='metrics :9664' --apply -y")
+	f.bash("serv-a", "hb init --node=serv-a=192.0.2.11 --vip=none --set='metrics 9664' --apply -y")
 	f.t.Log(f.bash("serv-a", "hb add notes --size=400M --overwrite=/var/lib/drbd/notes.img -y"))
 	f.bash("serv-b", "rm /var/lib/drbd/notes.img")
 	f.t.Log(f.bash("serv-a", "hb node add serv-b -y; hb status --wait; grep ^ucast /etc/ha.d/ha.cf"))
 	f.bash("serv-b", allocated)
 
-	// The private address keeps the status port from the other networks. drbdd starts after the file's own file system.
-	f.bash("serv-a", `sed -i 's/^metrics :/metrics 192.0.2.11:/' /etc/ha.d/haext.cf; systemctl reload heartbeat
-		curl -fsS --retry 5 --retry-all-errors http://192.0.2.11:9664/active/notes; if curl -s http://127.0.0.1:9664/; then exit 1; fi; hb status --wait`)
+	// The status port is only on the private address. drbdd starts after the file's own file system.
+	f.bash("serv-a", `curl -fsS --retry 5 --retry-all-errors http://192.0.2.11:9664/active/notes; if curl -s http://127.0.0.1:9664/; then exit 1; fi; hb status --wait`)
 	f.bash("serv-b", `mount=$(systemd-escape -p --suffix=mount "$(findmnt -n -o TARGET -T /var/lib/drbd)")
 		systemctl show -P After drbdd | grep -Fw -- "$mount"`)
 	f.noteOutage("the verbs")

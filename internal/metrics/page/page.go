@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"strings"
 	"sync"
 	"time"
@@ -35,9 +36,11 @@ const (
 
 // Page serves a text at an address, for reading only.
 type Page struct {
-	Address string                       // HOST:PORT; without a host all addresses of the machine
-	Text    func(context.Context) string // may be called at any time, once at a time
-	Log     func(warn bool, text string)
+	Address string // HOST:PORT; without a host all addresses of the machine
+	// Host makes Address a port alone, and finds the address to listen on. It is asked for each attempt, and may be nil.
+	Host func() netip.Addr
+	Text func(context.Context) string // may be called at any time, once at a time
+	Log  func(warn bool, text string)
 	// Server answers the connections of l until l fails or ctx ends. nil is the server of this package.
 	Server func(ctx context.Context, l net.Listener, p *Page) error
 	// Index has the HTML text that package httppage serves at "/". It may be nil.
@@ -55,7 +58,7 @@ type Page struct {
 func (p *Page) Serve(ctx context.Context) {
 	told := false
 	for ctx.Err() == nil {
-		l, err := new(net.ListenConfig).Listen(ctx, "tcp", p.Address)
+		l, err := p.listen(ctx)
 		if err == nil {
 			if told {
 				p.Log(false, fmt.Sprintf("metrics are served at %s", p.Address))
@@ -69,6 +72,18 @@ func (p *Page) Serve(ctx context.Context) {
 		}
 		pace.Sleep(ctx, listenWait)
 	}
+}
+
+func (p *Page) listen(ctx context.Context) (net.Listener, error) {
+	address := p.Address
+	if p.Host != nil {
+		host := p.Host()
+		if !host.IsValid() {
+			return nil, errors.New("no heartbeat link has an address")
+		}
+		address = net.JoinHostPort(host.String(), address)
+	}
+	return new(net.ListenConfig).Listen(ctx, "tcp", address)
 }
 
 // reason is an error without the address, which stands in front of it already.

@@ -22,33 +22,39 @@ func (h *Host) ownAddress(group int) netip.Prefix {
 	g := h.plan.Groups[group]
 	if !g.AtNode {
 		all, _ := net.InterfaceAddrs() // Without an address, the firewalls are not compared.
-		return h.permanent(all, func(own netip.Prefix) bool { return own.Contains(g.VIPs[0]) })
+		return permanent(h.groups, all, func(own netip.Prefix) bool { return own.Contains(g.VIPs[0]) })
 	}
-	for _, m := range h.Media {
+	return netip.PrefixFrom(ClusterAddress(h.Media, h.groups), 0) // A router may lie between the nodes.
+}
+
+// ClusterAddress returns this node's permanent address on its first heartbeat link that has one. Of several, it takes the
+// one to which the peer sends.
+func ClusterAddress(media []config.MediaSpec, groups []resource.Group) netip.Addr {
+	for _, m := range media {
 		link, err := net.InterfaceByName(nic.Default.Name(m.Link))
 		if err != nil || !strings.Contains(m.Kind, "cast") {
 			continue
 		}
 		all, _ := link.Addrs()
-		listed := h.permanent(all, func(own netip.Prefix) bool {
-			return slices.ContainsFunc(h.Media, func(other config.MediaSpec) bool { return other.Addr == own.Addr() })
+		listed := permanent(groups, all, func(own netip.Prefix) bool {
+			return slices.ContainsFunc(media, func(other config.MediaSpec) bool { return other.Addr == own.Addr() })
 		})
-		first := h.permanent(all, func(own netip.Prefix) bool { return own.Addr().Is6() == strings.HasSuffix(m.Kind, "6") })
+		first := permanent(groups, all, func(own netip.Prefix) bool { return own.Addr().Is6() == strings.HasSuffix(m.Kind, "6") })
 		if own := cmp.Or(listed, first); own.IsValid() {
-			return netip.PrefixFrom(own.Addr(), 0) // A router may lie between the nodes.
+			return own.Addr()
 		}
 	}
-	return netip.Prefix{}
+	return netip.Addr{}
 }
 
 // permanent returns the first address that fits and is no virtual IP.
-func (h *Host) permanent(all []net.Addr, fits func(netip.Prefix) bool) netip.Prefix {
+func permanent(groups []resource.Group, all []net.Addr, fits func(netip.Prefix) bool) netip.Prefix {
 	for _, a := range all {
 		own, _ := netip.ParsePrefix(a.String())
 		moves := func(g resource.Group) bool {
 			return slices.ContainsFunc(g.Resources, func(r resource.Resource) bool { return r.Spec().VIP.IP == own.Addr() })
 		}
-		if fits(own) && (own.Addr().Is4() || !own.Addr().IsLinkLocalUnicast()) && !slices.ContainsFunc(h.groups, moves) {
+		if fits(own) && (own.Addr().Is4() || !own.Addr().IsLinkLocalUnicast()) && !slices.ContainsFunc(groups, moves) {
 			return own
 		}
 	}

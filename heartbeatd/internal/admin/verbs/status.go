@@ -30,7 +30,7 @@ effects. Each further problem gets one line. If heartbeat is not running on the 
 The exit code is 0 if the status is OK, and 1 if it is BUSY, WARNING or CRITICAL. --wait also ends with 0 if the only warning is about a missing witness or quorum. hb_mon(8) explains these words and the
 kinds of problems, and has a check for monitoring systems. An interrupted verb is a warning until another verb has run.
 
-To get the status as a web page, add a line such as "metrics :9664" to haext.cf, and run "hb apply".
+To get the status as a web page, add a line such as "metrics 9664" to haext.cf, and run "hb apply".
 
 The JSON object has the members severity, headline, node, time, groups, problems, nodes and mirrors, and may have witness,
 backups, fence_drills, watchdog_drills, ping_nodes and notes. The state of a group is up, starting, stopping, stopped (on purpose), unknown, unreachable, suspended, failing,
