@@ -247,7 +247,7 @@ func trouble(ctx context.Context, host string, err error, said string, begun boo
 	case has("host key verification", "identification has changed"):
 		return fmt.Errorf("%s: its ssh host key is unknown or has changed; check the key with: ssh %s", name, login(host))
 	case has("permission denied", "too many authentication"):
-		return fmt.Errorf("%s: the ssh login failed; append this node's public key (ssh-keygen creates one) to ~/.ssh/authorized_keys of %s, from its console or from a host that can log in there", name, login(host))
+		return fmt.Errorf("%s: the ssh login failed; append this node's public key (ssh-keygen creates one) to ~/.ssh/authorized_keys of %s, from its console or from a host that can log in there; if it is there, check that its from= has this node's address", name, login(host))
 	case has("could not resolve", "name or service not known"):
 		return fmt.Errorf("%s: the host name cannot be resolved; add it to /etc/hosts or DNS", name)
 	case refusalIn(said) == noGreeting:

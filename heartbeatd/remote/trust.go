@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 )
@@ -43,6 +44,11 @@ ssh-keygen -y -P '' -f id_ed25519 2>/dev/null || cat id_ed25519.pub`)
 	if err != nil || key == "" {
 		return err
 	}
+	addresses, err := run(from, `ip -o address show scope global | awk '{ print $4 }'`)
+	if err != nil {
+		return err
+	}
+	key = fromNetworks(addresses) + key
 	// The account writes its own file, because root must not follow links in a directory that the account controls.
 	hostKeys, err := run(to, `runuser -u "$account" -- sh -c `+Quote(trustFunctions+`enter "$1"; append authorized_keys "$2"`)+` sh "$account" `+Quote(key)+`
 cut -d' ' -f1,2 /etc/ssh/ssh_host_*_key.pub`)
@@ -62,6 +68,21 @@ printf '%s\n' `+Quote(hostKeys)+` | while read -r key; do append known_hosts "$n
 if [ "$account" != root ] && configured user root; then configure User "$account"; fi
 if [ "$port" != 22 ] && configured port 22; then configure Port "$port"; fi`)
 	return err
+}
+
+// fromNetworks returns the option of authorized_keys that accepts a key only from the networks of these addresses. It
+// names networks, because a connection may come from a virtual IP or a temporary address.
+func fromNetworks(addresses string) string {
+	var networks []string
+	for word := range strings.FieldsSeq(addresses) {
+		if p, err := netip.ParsePrefix(word); err == nil {
+			word = p.Masked().String()
+		} // Otherwise it is the address of a point-to-point link.
+		if !slices.Contains(networks, word) {
+			networks = append(networks, word)
+		}
+	}
+	return `from="` + strings.Join(networks, ",") + `" `
 }
 
 const trustFunctions = `

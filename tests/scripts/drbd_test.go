@@ -276,6 +276,7 @@ func TestDrbdSamples(t *testing.T) {
 	dir := t.TempDir()
 	command(t, "cp", "-r", root+"/etc/drbd.conf", root+"/etc/drbd.d", dir)
 	command(t, "cp", dir+"/drbd.d/user.res.sample", dir+"/drbd.d/user.res")
+	command(t, "sh", "-c", `echo 'shared-secret "0123456789abcdef0123456789abcdef";' >"$0"`, dir+"/drbd.d/user.secret")
 	env := sysenv.System()
 	env.Hostname = "serv-a"
 	c, found := sysenv.Load(dir+"/drbd.conf", nil, env)

@@ -37,8 +37,8 @@ func TestSamples(t *testing.T) {
 			}
 		}
 	}
-	if _, found := config.ParseAuthkeys("authkeys", sample("authkeys"), 0o600); len(found) != 0 {
-		t.Errorf("authkeys: %+v", found)
+	if _, found := config.ParseAuthkeys("authkeys", sample("authkeys"), 0o600); !found.Refused() {
+		t.Error("the sample authkeys works with a published secret")
 	}
 	h, found := config.ParseHaresources("haresources", sample("haresources"), ha.Nodes, env)
 	if len(found) != 0 || len(h.Groups) != 0 {
