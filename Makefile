@@ -248,7 +248,7 @@ pair:
 
 # units: the packages, and services of the distribution, on machines that a systemd of their own boots.
 units:
-	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits|TestServices$$|TestMonitoredServices$$|TestPostgresCheck$$|TestMachines$$|TestFenceDrill$$|TestStandbyDrills$$|TestJobsOnXFS$$|TestJobStates$$|TestRemedies$$' ./tests/install
+	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits|TestServices$$|TestMonitoredServices$$|TestPostgresCheck$$|TestMachines$$|TestFenceDrill$$|TestNoSecretIsAnArgument$$|TestStandbyDrills$$|TestJobsOnXFS$$|TestJobStates$$|TestRemedies$$' ./tests/install
 
 # life: a cluster from one server to two and back, with the verbs of hb. KILL=yes kills each verb in each step and repeats it.
 # UPDATE=yes rewrites the golden files of the plans and their results.

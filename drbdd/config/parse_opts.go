@@ -15,7 +15,35 @@ func (p *parser) options(s Section, into func(Section) *[]Option) {
 		w = wantSyncer
 	}
 	for t := range p.statements {
+		if s == SectionNet && t.word("include") {
+			p.includeOptions(s, into)
+			continue
+		}
 		p.option(s, t, w, into)
+	}
+}
+
+// includeOptions reads "include FILE;" in a section, which lets a secret have a file of its own. The file has only
+// options. DRBD has no such statement.
+func (p *parser) includeOptions(s Section, into func(Section) *[]Option) {
+	pattern, at := p.includePattern()
+	names := p.env.glob(p.dir, pattern)
+	if len(names) == 0 { // Even a pattern must match, or the resource would lose its secret unnoticed.
+		p.includeFailed(at, pattern, nil)
+	}
+	for _, name := range names {
+		p.within(name, p.readIncluded(at, name), func() bool {
+			t := p.next()
+			if t.kind == tokEOF {
+				return false
+			}
+			if !slices.Contains(optionNames(s), t.text) { // The usual message would show the word, which may be the secret.
+				p.fail(Finding{Level: Error, Pos: t.pos, Text: "this file may have only options of the section " + s.String(),
+					Remedy: `write a secret as shared-secret "SECRET";`, Exit: ExitInvalid, Stops: true})
+			}
+			p.option(s, t, wantOption, into)
+			return true
+		})
 	}
 }
 

@@ -10,10 +10,13 @@ import (
 
 // file reads the statements of one file. The parser's state of the including
 // file is put back afterwards.
-func (p *parser) file(name string, data []byte) {
+func (p *parser) file(name string, data []byte) { p.within(name, data, p.statement) }
+
+// within calls statement with the tokens of a file, until it returns false.
+func (p *parser) within(name string, data []byte, statement func() bool) {
 	outer := p.lx
 	p.lx = newLexer(name, p.decode(name, data))
-	for p.statement() {
+	for statement() {
 	}
 	if p.env.Outline != nil {
 		p.env.Outline(name, p.lx.outline.top.Body)
@@ -128,19 +131,34 @@ func (p *parser) skipText(w wanted, t token) {
 // include reads "include PATTERN;". A plain name must exist, a pattern need not
 // match; no file is read twice (drbd-config 3).
 func (p *parser) include() {
+	pattern, at := p.includePattern()
+	names := p.env.glob(p.dir, pattern)
+	if len(names) == 0 && !strings.ContainsAny(pattern, "*?[") {
+		p.includeFailed(at, pattern, nil)
+	}
+	for _, name := range names {
+		p.includeFile(at, name)
+	}
+}
+
+func (p *parser) includePattern() (string, Pos) {
 	pattern := p.next()
 	if pattern.keyword() || !pattern.isString() {
 		p.fatal(wantString, pattern, "write the file name in double quotes")
 	}
 	p.expect(';')
-	at := p.here()
-	names := p.env.glob(p.dir, pattern.text)
-	if len(names) == 0 && !strings.ContainsAny(pattern.text, "*?[") {
-		p.includeFailed(at, pattern.text, nil)
+	return pattern.text, p.here()
+}
+
+func (p *parser) readIncluded(at Pos, name string) []byte {
+	if p.env.ReadFile == nil {
+		p.includeFailed(at, name, nil)
 	}
-	for _, name := range names {
-		p.includeFile(at, name)
+	data, err := p.env.ReadFile(p.dir, name)
+	if err != nil {
+		p.includeFailed(at, name, err)
 	}
+	return data
 }
 
 // includeFile reads one file. What it includes in turn is relative to its own
@@ -151,13 +169,7 @@ func (p *parser) includeFile(at Pos, name string) {
 		return
 	}
 	p.read[real] = true
-	if p.env.ReadFile == nil {
-		p.includeFailed(at, name, nil)
-	}
-	data, err := p.env.ReadFile(p.dir, name)
-	if err != nil {
-		p.includeFailed(at, name, err)
-	}
+	data := p.readIncluded(at, name)
 	dir, abs := p.dir, p.absFile
 	full := join(p.dir, name)
 	p.dir, p.absFile = path.Dir(full), p.env.abs(full)

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -32,4 +34,16 @@ func (e *Ext) CheckKeys(keys *message.Keys) Findings {
 		}
 	}
 	return nil
+}
+
+// EncryptedHeartbeatTime returns how long a serial line needs for an encrypted heartbeat, and 0 for other media.
+func (m MediaSpec) EncryptedHeartbeatTime() time.Duration {
+	const (
+		heartbeatBytes = 300 // This is a status with its share of the acknowledgements and reports.
+		bitsPerByte    = 10  // It includes the start and stop bits.
+	)
+	if m.Kind != "serial" || m.Baud <= 0 {
+		return 0
+	}
+	return time.Duration(seal.LineSize(heartbeatBytes)*bitsPerByte) * time.Second / time.Duration(m.Baud)
 }

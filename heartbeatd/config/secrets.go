@@ -9,6 +9,13 @@ import (
 	"example.org/classicha.git/internal/redact"
 )
 
+// SecretSuffix ends the name of a file that has only secrets. Such files are part of the configuration in drbd.d,
+// and beside ha.cf if their name begins with fence.
+const SecretSuffix = ".secret"
+
+// IsSecretFile reports whether a file has that suffix.
+func IsSecretFile(name string) bool { return strings.HasSuffix(name, SecretSuffix) }
+
 // Secrets returns the secrets of this configuration, for redacting what is logged, shown or sent.
 func (c *Config) Secrets() *redact.Set {
 	var names, secrets []string
@@ -101,11 +108,16 @@ func redactQuotedAssignment(arg string) string {
 // sharedSecret matches the option of drbd.conf. Comments and line breaks may stand before its value.
 var sharedSecret = regexp.MustCompile(`(shared-secret(?:\s|#[^\n]*\n)*)("(?:[^"\\\n]|\\.)*"?|[^\s;#]+)`)
 
+// secretLine is a line of a fence device's secrets. Only an ordinary name is shown, because a password may contain a =.
+var secretLine = regexp.MustCompile(`(?m)^(passw(?:or)?d=)?.+$`)
+
 // RedactFile returns the text of a configuration file without its secrets, line for line. name is ha.cf, haresources,
-// authkeys, haext.cf, or a name that begins with drbd.
+// authkeys, haext.cf, a name that begins with drbd, or one with SecretSuffix.
 func RedactFile(name, text string) string {
 	if strings.HasPrefix(name, "drbd") {
 		text = sharedSecret.ReplaceAllString(text, `${1}"`+redact.Mark+`"`)
+	} else if IsSecretFile(name) {
+		return secretLine.ReplaceAllString(text, "${1}"+redact.Mark)
 	}
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {

@@ -239,7 +239,7 @@ func (u Update) script(more planScript) string {
 			continue
 		}
 		data, mode := f.Data, f.Mode&fs.ModePerm
-		if d.Name == config.AuthkeysName {
+		if d.Name == config.AuthkeysName || config.IsSecretFile(d.Name) {
 			mode = 0o600
 		}
 		if u.Exact {
@@ -303,7 +303,7 @@ func exactModes(f File) string {
 	switch {
 	case f.Mode != 0:
 		return fmt.Sprintf("%03o %03[1]o", uint32(f.Mode))
-	case f.Name == config.AuthkeysName:
+	case f.Name == config.AuthkeysName, config.IsSecretFile(f.Name):
 		return "600 go="
 	case config.HasSecrets(f.Name, string(f.Data)):
 		return "600 o="

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -61,7 +60,10 @@ func (s Set) Closed(host string) error {
 var names = []string{config.HACfName, config.HaresourcesName, config.AuthkeysName, config.ExtName}
 
 // drbdFiles are what drbd.conf usually includes.
-var drbdFiles = []string{"*.conf", "*.res"}
+var drbdFiles = []string{"*.conf", "*.res", "*" + config.SecretSuffix}
+
+// fenceSecrets are the files beside ha.cf that have the passwords of fence devices.
+const fenceSecrets = "fence*" + config.SecretSuffix
 
 // Here reads the files of this machine. dir is that of heartbeat; drbd.conf stands beside it.
 func Here(dir string) (s Set) {
@@ -84,17 +86,21 @@ func Here(dir string) (s Set) {
 	for _, n := range names {
 		add(n, filepath.Join(dir, n))
 	}
+	addAll := func(prefix, pattern string) {
+		found, _ := filepath.Glob(pattern)
+		for _, path := range found {
+			if !strings.Contains(path, "\n") {
+				add(prefix+filepath.Base(path), path)
+			}
+		}
+	}
+	addAll("", filepath.Join(dir, fenceSecrets))
 	etc := filepath.Dir(dir)
 	for _, n := range samefiles.DRBDMainFiles() {
 		add(n, filepath.Join(etc, n))
 	}
 	for _, pattern := range drbdFiles {
-		found, _ := filepath.Glob(filepath.Join(etc, "drbd.d", pattern))
-		for _, path := range found {
-			if !strings.Contains(path, "\n") {
-				add("drbd.d/"+filepath.Base(path), path)
-			}
-		}
+		addAll("drbd.d/", filepath.Join(etc, "drbd.d", pattern))
 	}
 	return s
 }
@@ -132,19 +138,20 @@ func readScript(dir string) string {
 	for _, n := range names {
 		fmt.Fprintf(&b, "show %s %s\n", n, Quote(filepath.Join(dir, n)))
 	}
+	const showAll = "cd %s 2>/dev/null && for f in %s; do\n\tcase $f in *'\n'*) ;; *) show \"%s$f\" \"$f\" ;; esac\ndone\n"
+	fmt.Fprintf(&b, "("+showAll+")\n", Quote(dir), fenceSecrets, "")
 	etc := filepath.Dir(dir)
 	for _, n := range samefiles.DRBDMainFiles() {
 		fmt.Fprintf(&b, "show %s %s\n", n, Quote(filepath.Join(etc, n)))
 	}
-	fmt.Fprintf(&b, "cd %s 2>/dev/null && for f in %s; do\n\tcase $f in *'\n'*) ;; *) show \"drbd.d/$f\" \"$f\" ;; esac\ndone\n",
-		Quote(filepath.Join(etc, "drbd.d")), strings.Join(drbdFiles, " "))
+	fmt.Fprintf(&b, showAll, Quote(filepath.Join(etc, "drbd.d")), strings.Join(drbdFiles, " "), "drbd.d/")
 	return b.String()
 }
 
 // there makes a Set of what readScript said.
 func there(parts Parts, dir string) (s Set) {
 	path := func(name string) string {
-		if slices.Contains(names, name) {
+		if !strings.HasPrefix(name, "drbd") {
 			return filepath.Join(dir, name)
 		}
 		return filepath.Join(filepath.Dir(dir), name)

@@ -144,6 +144,10 @@ func (r *Runner) FenceHosts(ctx context.Context, d fence.Device) ([]fence.Outlet
 // fenceRun builds and runs the program. Of a list the output is what it says, without its remarks
 // on standard error: a word of those could be the name of a node.
 func (r *Runner) fenceRun(ctx context.Context, d fence.Device, op fenceOp, node string) Result {
+	d, err := d.WithSecrets(infile.ReadConfig)
+	if err != nil {
+		return Result{Path: d.Type, Exit: 1, Err: err}
+	}
 	own, err := memfile("fence-output")
 	if err != nil {
 		return Result{Path: d.Type, Exit: 1, Err: err}

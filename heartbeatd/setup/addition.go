@@ -28,7 +28,7 @@ func (a *Answers) Addition(conf *config.Config) []File {
 		after.Mirrors = append(slices.Clone(before.Mirrors), a.Slot.Resource())
 	}
 	if !before.NeedsOperator() {
-		after.NoFreeze = a.OlderPeer
+		after.NoFreeze = a.Peers == OlderPeers
 	}
 	difference := design.Diff(before, after)
 	var ha text
@@ -46,7 +46,10 @@ func (a *Answers) Addition(conf *config.Config) []File {
 		files = append(files, File{config.HACfName, ha.String()})
 	}
 	if a.Disk != "" {
-		files = append(files, File{design.DRBDConf, a.drbdResource(difference.Settings)})
+		files = append(files, File{design.DRBDConf, a.drbdResource(difference.Settings, a.mirrorSecret().Text)})
+		if a.separatesMirrorSecret() { // The resource has its secret too, so that it can be started before the files are written.
+			files = append(files, a.mirrorSecret())
+		}
 	}
 	return files
 }

@@ -38,28 +38,28 @@ type Device struct {
 
 // Answers are what must be known.
 type Answers struct {
-	Nodes     []Node // the first one serves when all is well
-	Address   string // of the service: IP/MASK, or IP/MASK/NIC
-	Services  []string
-	Disk      string // the same name on both nodes; "": none
-	Size      int64  // Disk is created as a file of this size.
-	Mount     string
-	Binds     []string // the data directories, if there are several
-	Local     []string // data directories that stay on each node's own disk
-	Name      string   // of the first group; "": after its service
-	FSType    string   // "": ext4
-	Async     bool     // The operator declines sync_writes.
-	Sync      bool     // The mirror is mounted with the option sync.
-	Slot      storage.Slot
-	Devices   []Device
-	Witness   string
-	Groups    []string // further lines of haresources
-	Lines     []Line
-	Slow      bool // --timings=slow
-	Fast      bool // --timings=fast
-	OlderPeer bool // A node runs 0.6.0, which refuses sync_writes, and no_quorum freeze without a witness.
-	Virtual   bool // The nodes are virtual machines.
-	Pausable  bool // All groups have a mirror and can be paused, so a short stop time is enough.
+	Nodes    []Node // the first one serves when all is well
+	Address  string // of the service: IP/MASK, or IP/MASK/NIC
+	Services []string
+	Disk     string // the same name on both nodes; "": none
+	Size     int64  // Disk is created as a file of this size.
+	Mount    string
+	Binds    []string // the data directories, if there are several
+	Local    []string // data directories that stay on each node's own disk
+	Name     string   // of the first group; "": after its service
+	FSType   string   // "": ext4
+	Async    bool     // The operator declines sync_writes.
+	Sync     bool     // The mirror is mounted with the option sync.
+	Slot     storage.Slot
+	Devices  []Device
+	Witness  string
+	Groups   []string // further lines of haresources
+	Lines    []Line
+	Slow     bool // --timings=slow
+	Fast     bool // --timings=fast
+	Peers    Peers
+	Virtual  bool // The nodes are virtual machines.
+	Pausable bool // All groups have a mirror and can be paused, so a short stop time is enough.
 
 	Gateway   netip.Addr // the ping node; not valid: none
 	NoGateway bool       // the operator wants none, so none is detected
@@ -491,3 +491,16 @@ func (n Node) drbdAddress() netip.Addr {
 	}
 	return n.Addr
 }
+
+// Peers says what is known about the programs of the nodes that get the files.
+type Peers int
+
+// The files of UnknownPeers may be for a running cluster, and for tools that install only the classic ones.
+const (
+	UnknownPeers Peers = iota // The files are written to another directory.
+	AssumedPeers              // The nodes were not reached, and may have the kernel's DRBD.
+	OlderPeers                // A node runs 0.6.0, which lacks sync_writes, files for secrets, and no_quorum freeze without a witness.
+	CurrentPeers
+)
+
+func (p Peers) readSecretFiles() bool { return p == AssumedPeers || p == CurrentPeers }

@@ -14,7 +14,7 @@ func (a *Answers) settings() design.Settings { return a.cluster().Settings() }
 
 // cluster returns the cluster that the answers describe. The lines of --set are the operator's values.
 func (a *Answers) cluster() design.Cluster {
-	c := design.Cluster{Nodes: len(a.Nodes), Links: a.linkCount(), Witness: a.Witness, Timings: a.timings(), Pausable: a.Pausable, NoFreeze: a.OlderPeer, Virtual: a.Virtual,
+	c := design.Cluster{Nodes: len(a.Nodes), Links: a.linkCount(), Witness: a.Witness, Timings: a.timings(), Pausable: a.Pausable, NoFreeze: a.Peers == OlderPeers, Virtual: a.Virtual,
 		Own:     design.Values{},
 		Clients: a.Address != "" || len(a.Groups) > 0, Legacy: a.sets("auto_failback", "legacy")}
 	for _, d := range a.Devices {

@@ -1,11 +1,16 @@
 package setup
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
+	"example.org/classicha.git/internal/redact"
 )
 
 // AddDevice takes TYPE:PARAMETERS, or NODE=TYPE:PARAMETERS for the BMC of one node. An error never quotes a parameter's
@@ -37,6 +42,33 @@ func (a *Answers) AddDevice(s string) error {
 	}
 	a.Devices = append(a.Devices, d)
 	return nil
+}
+
+// FenceLines returns the lines of ha.cf for the devices, and the files to which the agents' secrets have been moved.
+func (a *Answers) FenceLines() (lines []string, secrets []File) {
+	count := map[string]int{}
+	for _, d := range a.Devices {
+		var params []string
+		var text string
+		for _, word := range d.Params {
+			if name, value, _ := strings.Cut(word, "="); fence.Agent(d.Type) && a.Peers.readSecretFiles() && redact.IsSecret(name, value) {
+				text += word + "\n"
+			} else {
+				params = append(params, word)
+			}
+		}
+		if text != "" {
+			name := "fence-" + cmp.Or(d.Node, "all")
+			count[name]++
+			if count[name] > 1 {
+				name += "." + strconv.Itoa(count[name])
+			}
+			secrets = append(secrets, File{name + config.SecretSuffix, text})
+			params = append(params, fence.SecretsFile+"="+config.HADir+"/"+name+config.SecretSuffix)
+		}
+		lines = append(lines, design.FenceLine(a.Names(), d.Node, d.Type, params))
+	}
+	return lines, secrets
 }
 
 // DeviceExample shows the syntax of AddDevice.

@@ -5,14 +5,32 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 )
 
 // DRBDGlobal is the beginning of a new drbd.conf.
 const DRBDGlobal = "global { usage-count no; }\n"
 
-func (a *Answers) drbdConf() string { return DRBDGlobal + a.drbdResource(a.settings()) }
+// separatesMirrorSecret reports whether the mirror's secret gets a file of its own. Like tls yes, that needs drbdd.
+func (a *Answers) separatesMirrorSecret() bool {
+	return a.Peers == CurrentPeers || a.Peers == AssumedPeers && a.Encrypt
+}
 
-func (a *Answers) drbdResource(settings design.Settings) string {
+func (a *Answers) mirrorSecret() (f File) {
+	f.Name, f.Text = files.MirrorSecret(a.Slot.Resource(), a.Secret)
+	return f
+}
+
+func (a *Answers) drbdConf() string {
+	secret := a.mirrorSecret()
+	if a.separatesMirrorSecret() {
+		secret.Text = `include "` + secret.Name + `";`
+	}
+	return DRBDGlobal + a.drbdResource(a.settings(), secret.Text)
+}
+
+// drbdResource takes the statement that gives the resource its secret.
+func (a *Answers) drbdResource(settings design.Settings, secret string) string {
 	option := func(name string) string {
 		s := settings.Get(design.Option(a.Slot.Resource(), name))
 		return s.Statement(s.Value) + ";"
@@ -27,9 +45,11 @@ func (a *Answers) drbdResource(settings design.Settings) string {
 	if settings.Get(design.Option(a.Slot.Resource(), "ping-timeout")).Value != "" {
 		pingTimeout = "\n        " + option("ping-timeout")
 	}
-	tls := "#tls yes;"
+	tls := "#tls no;" // The tools of the kernel's DRBD 8.4 refuse the option.
 	if a.Encrypt {
 		tls = "tls yes;"
+	} else if a.NoEncrypt && a.Peers >= OlderPeers {
+		tls = "tls no;"
 	}
 	var on strings.Builder
 	for _, n := range a.Nodes {
@@ -56,8 +76,8 @@ func (a *Answers) drbdResource(settings design.Settings) string {
         %s
         %s%s
         cram-hmac-alg sha1;
-        shared-secret "%s";
-        %-29s # encryption; both nodes need a drbdd that supports it
+        %s
+        %-29s # encryption; both nodes need drbdd for this option
     }
     disk {
         %s
@@ -72,7 +92,7 @@ func (a *Answers) drbdResource(settings design.Settings) string {
     meta-disk internal;
 %s}
 `, a.Slot.Resource(), explained("wfc-timeout"), degraded, option("outdated-wfc-timeout"), a.Slot.Resource(), explained("timeout"), explained("ping-int"),
-		option("connect-int"), pingTimeout, a.Secret, tls, explained("fencing"), option("fence-peer"), a.Slot.Device(), drbdWord(a.Disk), on.String())
+		option("connect-int"), pingTimeout, strings.TrimSpace(secret), tls, explained("fencing"), option("fence-peer"), a.Slot.Device(), drbdWord(a.Disk), on.String())
 }
 
 // drbdWord quotes a path that the parser of drbd.conf would not take for one word.

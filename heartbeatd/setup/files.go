@@ -31,7 +31,11 @@ func (a *Answers) Files() []File {
 	if a.Disk != "" {
 		files = append(files, File{"drbd.conf", a.drbdConf()})
 	}
-	return files
+	_, secrets := a.FenceLines()
+	if a.Disk != "" && a.separatesMirrorSecret() {
+		secrets = append(secrets, a.mirrorSecret())
+	}
+	return append(files, secrets...)
 }
 
 // text is a configuration file that is being written.
@@ -77,8 +81,9 @@ func (a *Answers) haCf() string {
 	if len(a.Devices) > 0 && a.Devices[0].Node != "" && len(a.Nodes) == 2 {
 		t.line("# Each fence device follows the name of the node that USES it to fence its peer.")
 	}
-	for _, d := range a.Devices {
-		t.line("%s", design.FenceLine(a.Names(), d.Node, d.Type, d.Params))
+	lines, _ := a.FenceLines()
+	for _, line := range lines {
+		t.line("%s", line)
 	}
 	return t.String()
 }
@@ -184,15 +189,17 @@ func (a *Answers) nameGroups(t *text, inUse []string) {
 // syslogAlert works on a machine that cannot send mail.
 const syslogAlert = `/bin/sh -c 'exec logger --priority daemon.warning -t heartbeat-alert -- "$HA_alert_event: ${HA_alert_reason#resolved: }"'`
 
-// encryption writes yes and not require, because the files may be for a running cluster, which would refuse the reload.
 func (a *Answers) encryption(t *text) {
 	keys, _ := config.ParseAuthkeys(config.AuthkeysName, a.Keys, 0o600)
 	switch ext := (config.Ext{Encrypt: seal.Yes}); {
 	case a.NoEncrypt:
+		t.explained("encrypt no", "heartbeats are signed, but in clear text")
 	case ext.CheckKeys(keys).Refused():
 		t.explained("# encrypt yes", "not possible while authkeys has a crc key")
-	default:
+	case a.Peers == UnknownPeers: // A running cluster would refuse a reload with require.
 		t.explained("encrypt yes", "encrypt the heartbeats with the secret in authkeys")
+	default:
+		t.explained("encrypt require", "encrypt the heartbeats with the secret in authkeys")
 	}
 }
 
@@ -242,7 +249,7 @@ func (a *Answers) syncDirs() []config.SyncDir {
 	for _, word := range a.resources() {
 		specs = append(specs, catalog.DescribeWord(word))
 	}
-	lines := slices.DeleteFunc(config.WantedSyncDirs(specs), func(l config.SyncDir) bool { return a.OlderPeer || a.sets(config.SyncWrites, l.Dir) })
+	lines := slices.DeleteFunc(config.WantedSyncDirs(specs), func(l config.SyncDir) bool { return a.Peers == OlderPeers || a.sets(config.SyncWrites, l.Dir) })
 	for i := range lines {
 		lines[i].Sync = lines[i].Sync && !a.Async
 	}

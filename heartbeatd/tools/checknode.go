@@ -3,12 +3,15 @@ package tools
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/remote"
@@ -36,7 +39,7 @@ func nodeFindings(c *config.Config, dir string) config.Findings {
 		return nil
 	}
 	return withTimeout(auditTimeout, "the checks of the disks, units and service data of "+host.Name, func() config.Findings {
-		found := append(host.Check(c), leaseFindings(c, dir)...)
+		found := slices.Concat(host.Check(c), leaseFindings(c, dir), exposedPasswords(c))
 		if host.InUse {
 			found = append(found, firewallFindings(c, dir)...)
 			found = append(found, drbd.Unapplied(context.Background(), c)...)
@@ -44,6 +47,22 @@ func nodeFindings(c *config.Config, dir string) config.Findings {
 		}
 		return found
 	})
+}
+
+// exposedPasswords finds the files of fence devices that other users can read. The test of a device reports a missing one.
+func exposedPasswords(c *config.Config) (found config.Findings) {
+	for _, s := range c.HA.Stonith {
+		for _, p := range s.Device.Params {
+			if p.Name != fence.SecretsFile {
+				continue
+			}
+			if info, err := os.Stat(p.Value); err == nil && info.Mode()&0o004 != 0 {
+				found = append(found, config.Finding{Level: config.Warn, Stage: config.StageCheck, Pos: s.Pos,
+					Text: "all users can read the password in " + p.Value, Remedy: "chmod 600 " + p.Value})
+			}
+		}
+	}
+	return found
 }
 
 // ownerFindings compares the IDs of the users and groups that own files on the mirror with those of the peer.

@@ -34,7 +34,7 @@ var keepsOldName = map[string]string{
 	"heartbeatd/config/dirs_nodes.go":                         "ipfail, and hb_standby", // Heartbeat prints it.
 	"heartbeatd/cluster/internal/safety/failover/operator.go": "hb_takeover --off",      // Programs match Override.Commands.
 	"heartbeatd/internal/status/overview/samples/samples.go":  "hb_takeover --off",      // It is a sample of that.
-	"heartbeatd/witness/client.go":                            "(hb_check)",             // It is sent to the witness.
+	"heartbeatd/witness/check.go":                             "(hb_check)",             // It is sent to the witness.
 	"heartbeatd/remote/facts.go":                              `"$ours" hb_mon`,         // It also runs on older releases.
 	"heartbeatd/tools/resourcemanager.go":                     "cannot run hb_standby",  // That program has failed.
 	"heartbeatd/internal/admin/verbs/propagate.go":            "ha_propagate",           // The command speaks of itself.

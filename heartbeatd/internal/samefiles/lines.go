@@ -39,6 +39,11 @@ func Statements(name, text string) (out []string) {
 			if strings.HasPrefix(strings.TrimSpace(line), "#") { // elsewhere it can be a part of a word
 				continue
 			}
+		case config.IsSecretFile(name): // A # and spaces may be part of a password.
+			if line = strings.TrimSpace(line); line != "" {
+				out = append(out, line)
+			}
+			continue
 		case stonithLine.MatchString(line): // in quotes, # and spaces belong to the value
 			var words []string
 			for _, w := range fence.Words(line[:config.CommentStart(line)]) {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -48,6 +49,10 @@ func (l login) enabled(name string) bool {
 func Read(ctx context.Context, d fence.Device, node string) (ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, readLimit)
 	defer cancel()
+	d, err := d.WithSecrets(infile.ReadConfig)
+	if err != nil {
+		return ID{}, err
+	}
 	lanplus, isIPMI := lanplusDefault[d.Type]
 	l := login{"lanplus": lanplus}
 	for _, p := range d.Params {

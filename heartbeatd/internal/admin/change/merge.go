@@ -20,6 +20,9 @@ func (n *node) running(name string) (text string, known bool) {
 	if files.IsDRBD(name) {
 		return n.disk[name], len(n.Up) > 0 && len(n.Unadjusted) == 0
 	}
+	if config.IsSecretFile(name) { // The daemon reads it for each use, so an edit is found only by comparing.
+		return "", false
+	}
 	return n.Loaded[name], n.Loaded != nil
 }
 

@@ -168,7 +168,7 @@ func (c *Change) transition(from, to map[string]files.Set) (steps []run.Step) {
 				return onNode(n.name, on.WriteConfig(ctx, n.disk, next))
 			})
 		}
-		if c.Phase == pending && !c.Options.KeepWarnings && len(fenceLines(next)) > 0 && !samefiles.SameSlot(config.HACfName, old[config.HACfName], next[config.HACfName], samefiles.Stonith) {
+		if c.Phase == pending && !c.Options.KeepWarnings && len(fenceLines(next)) > 0 && changesFencing(old, next) {
 			add(&steps, "Test the fence devices from "+n.name+".", func(ctx context.Context) error { return c.testFenceDevices(ctx, n) })
 		}
 		if slices.Contains(c.Drbdd, n.name) {
@@ -198,6 +198,11 @@ func (c *Change) transition(from, to map[string]files.Set) (steps []run.Step) {
 	}
 	verify := run.Step{Text: "Wait until the status shows no new problem.", Run: c.verify}
 	return slices.Concat(steps, restarts, adjusts, c.withRebinds(reloads, verify, from, to), downs)
+}
+
+func changesFencing(old, next files.Set) bool {
+	return !samefiles.SameSlot(config.HACfName, old[config.HACfName], next[config.HACfName], samefiles.Stonith) ||
+		slices.ContainsFunc(changedNames(old, next), func(name string) bool { return config.IsSecretFile(name) && !files.IsDRBD(name) })
 }
 
 // shown returns the names of files for the operator.

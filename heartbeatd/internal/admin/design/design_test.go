@@ -42,7 +42,7 @@ func initialized(t *testing.T, options ...string) files.Set {
 		case "bucket":
 			must(t, a.SetWitness("s3://example-ha/db endpoint=https://s3.example.org secrets=/etc/ha.d/bucket.secrets"))
 		case "0.6.0":
-			a.OlderPeer = true
+			a.Peers = setup.OlderPeers
 		case "virtual":
 			a.Virtual = true
 		case "pausable":

@@ -16,14 +16,14 @@ import (
 //
 // Whether the files are valid as a whole is for Config and DRBD to say, because that may take several edits.
 type Editor struct {
-	set Set
-	env Env
-	err error
+	set, original Set
+	env           Env
+	err           error
 }
 
 // Edit returns an editor. The set itself is never changed.
 func (s Set) Edit(env Env) *Editor {
-	e := &Editor{set: Set{}, env: env}
+	e := &Editor{set: Set{}, original: s, env: env}
 	maps.Copy(e.set, s)
 	return e
 }
@@ -33,7 +33,7 @@ func (e *Editor) Done() (Set, error) {
 	if e.err != nil {
 		return nil, e.err
 	}
-	return maps.Clone(e.set), nil
+	return e.set.withoutOrphans(e.original), nil
 }
 
 func (e *Editor) fail(name, format string, args ...any) {

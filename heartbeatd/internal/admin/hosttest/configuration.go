@@ -40,7 +40,11 @@ func (n *Node) readConfig(more ...string) (set host.Set) {
 			set = append(set, host.File{Name: name, Path: path.Join(Dir, name), Data: []byte(text), Mode: 0o600, Devices: n.Devices})
 		}
 	}
-	found := n.matching(append(slices.Clone(more), "/etc/drbd*.conf", "/etc/drbd.d/*.conf", "/etc/drbd.d/*.res")...)
+	secrets := n.matching(Dir + "/fence*.secret")
+	for _, name := range sortedKeys(secrets) {
+		set = append(set, host.File{Name: path.Base(name), Path: name, Data: []byte(secrets[name]), Mode: 0o600})
+	}
+	found := n.matching(append(slices.Clone(more), "/etc/drbd*.conf", "/etc/drbd.d/*.conf", "/etc/drbd.d/*.res", "/etc/drbd.d/*.secret")...)
 	for _, name := range sortedKeys(found) {
 		set = append(set, host.File{Name: files.Name(Dir, name), Path: name, Data: []byte(found[name]), Mode: 0o600})
 	}

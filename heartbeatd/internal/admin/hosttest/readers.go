@@ -11,6 +11,7 @@ import (
 	drbdd "example.org/classicha.git/drbdd/daemon"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 )
@@ -189,7 +190,7 @@ func (h *twin) Check(ctx context.Context, running []string) (host.Findings, erro
 	return get(ctx, h, "Check", func() (host.Findings, error) {
 		found := host.Findings{Starts: true, Findings: slices.Clone(h.CheckFails)}
 		for i, line := range strings.Split(h.Files[files.Path(Dir, config.HACfName)], "\n") {
-			if len(running) > 0 && strings.HasPrefix(line, "stonith_host") && !strings.Contains(line, h.BMCSecret) {
+			if len(running) > 0 && strings.HasPrefix(line, "stonith_host") && !strings.Contains(line+h.secretsOf(line), h.BMCSecret) {
 				found.Findings = append(found.Findings, host.Finding{Level: "FAIL", Place: fmt.Sprintf("%s/ha.cf:%d:1", Dir, i+1), Text: "the BMC refuses the password"})
 			}
 		}
@@ -221,4 +222,10 @@ func (h *twin) UseSyncfs(ctx context.Context, dataDir string) error {
 		h.SyncsEachFile = slices.DeleteFunc(slices.Clone(h.SyncsEachFile), func(dir string) bool { return dir == dataDir })
 		return nil
 	})
+}
+
+// secretsOf returns the text of the file that ends a stonith_host line.
+func (n *Node) secretsOf(line string) string {
+	_, file, _ := strings.Cut(line, fence.SecretsFile+"=")
+	return n.Files[file]
 }

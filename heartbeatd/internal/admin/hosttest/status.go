@@ -51,6 +51,9 @@ func (w *World) view(n *Node) cluster.View {
 		}
 		v.Nodes = append(v.Nodes, node)
 	}
+	if conf.Ext.Encrypt.On() {
+		v.Encryption = &cluster.EncryptionView{Active: true}
+	}
 	w.showWitness(&v, conf)
 	for _, g := range conf.Resources.Groups {
 		w.showGroup(&v, n, g)

@@ -253,8 +253,17 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 		return nil, err
 	}
 	if answers.Disk != "" {
-		if answers.OlderPeer, err = hasOlderNode(ctx, c.Session); err != nil {
+		if answers.Peers, err = reachedPeers(ctx, c.Session); err != nil {
 			return nil, err
+		}
+		for _, node := range c.Reached() {
+			drbdd, err := c.On(node).Drbdd(ctx)
+			if err != nil {
+				return nil, err
+			}
+			if !drbdd.TLS && len(mirrors.Resources) > 0 { // The node mirrors with the kernel's DRBD.
+				answers.Encrypt, answers.Peers = false, setup.AssumedPeers
+			}
 		}
 	}
 	job := answers.Job()

@@ -48,7 +48,7 @@ func TestRemoveTakesBackTheEditsOfAdd(t *testing.T) {
 	}
 	for _, want := range []string{
 		"\nb drbddisk::r2 Filesystem::/dev/drbd2::/var/lib/mysql::ext4 192.0.2.20/24 mariadb\n", "\ngroup mariadb drbddisk::r2", "\nsame /etc/mysql",
-		"on b { address 198.51.100.12:7790; }", "fencing resource-and-stonith;", "outdater -t 35", "#tls yes;",
+		"on b { address 198.51.100.12:7790; }", "fencing resource-and-stonith;", "outdater -t 35", " tls yes;",
 	} {
 		if all := added["haresources"] + added["haext.cf"] + added["drbd.conf"]; !strings.Contains(all, want) {
 			t.Errorf("%q is missing from:\n%s", want, all)

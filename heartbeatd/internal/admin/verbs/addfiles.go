@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -70,8 +71,8 @@ func (r groupRequest) answers(mirrors *drbd.Config, old *addition) (*setup.Answe
 		a.Nodes = append(a.Nodes, setup.Node{Name: node})
 	}
 	if len(mirrors.Resources) > 0 {
-		tls, set := drbd.Last(mirrors.Merged(mirrors.Resources[0], drbd.SectionNet), "tls")
-		a.Encrypt = set && tls.Value != "no"
+		tls, _ := drbd.Last(mirrors.Merged(mirrors.Resources[0], drbd.SectionNet), "tls")
+		a.Encrypt, a.NoEncrypt = tls.Value != "no", tls.Value == "no"
 	}
 	if old.Job != nil {
 		a.Slot, r = old.Job.Slot, r.continuing(old)
@@ -162,6 +163,10 @@ func firstMirrorAddresses(mirrors *drbd.Config, nodes []string) (pairs []string)
 func withAddition(set files.Set, env files.Env, texts []setup.File) (next files.Set, resource string, err error) {
 	e := set.Edit(env)
 	for _, f := range texts {
+		if config.IsSecretFile(f.Name) {
+			e.SeparateSecret(strings.TrimSuffix(path.Base(f.Name), config.SecretSuffix))
+			continue
+		}
 		if f.Name != "drbd.conf" {
 			for line := range strings.Lines(f.Text) {
 				e.Add(f.Name, strings.TrimSpace(line))

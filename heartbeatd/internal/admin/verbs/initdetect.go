@@ -22,7 +22,12 @@ func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
 	const digits = 40 // A secret that is longer than a digest of sha1 signs no better.
 	a.Keys, a.Secret = []byte("auth 1\n1 sha1 "+newSecret()[:digits]+"\n"), newSecret()[:digits]
 	a.NoMailer = i.usual() && !i.site.Mailer // With -d the files may be for other machines.
-	if a.Disk != "" && !a.Encrypt && !a.NoEncrypt && i.usual() {
+	if i.usual() {
+		a.Peers = setup.AssumedPeers
+	} else if !a.NoEncrypt {
+		a.Encrypt = true
+	}
+	if a.Disk != "" && !a.Encrypt && !a.NoEncrypt {
 		supports, err := i.Here.Drbdd(ctx)
 		if err != nil {
 			return err
@@ -41,8 +46,10 @@ func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
 		if err := i.nameDisks(ctx, a); err != nil {
 			return err
 		}
+	}
+	if reached {
 		var err error
-		if a.OlderPeer, err = hasOlderNode(ctx, i.Session); err != nil {
+		if a.Peers, err = reachedPeers(ctx, i.Session); err != nil {
 			return err
 		}
 	}
@@ -208,7 +215,7 @@ func (i *initializing) warnOfGaps(a *setup.Answers) {
 			"enable it after installing a mail transfer agent on all nodes.", strings.Join(targets, " and "))
 	}
 	if a.Disk != "" && a.Encrypt && !i.apply {
-		i.Printf("Note: replication is encrypted, so the peer needs a drbdd that supports tls yes. DRBD 8.4 in the kernel does not (see --encrypt).")
+		i.Printf("Note: replication is encrypted, so the peer needs drbdd. For DRBD 8.4 in the kernel, use --encrypt=no.")
 	}
 	if a.Disk != "" && len(a.Nodes) == 1 && !a.Nodes[0].Replication.IsValid() {
 		i.Printf("Note: the mirror will replicate over the clients' network. For a separate link, give --replication now.")

@@ -120,7 +120,7 @@ var deviceLine = regexp.MustCompile(`(?m)^\s*stonith_host([ \t]+\S+){3}`)
 
 // fileMode keeps a file with secrets from other users.
 func fileMode(f setup.File) fs.FileMode {
-	if f.Name == config.AuthkeysName || files.IsDRBD(f.Name) || deviceLine.MatchString(f.Text) || config.HasSecrets(f.Name, f.Text) {
+	if f.Name == config.AuthkeysName || config.IsSecretFile(f.Name) || files.IsDRBD(f.Name) || deviceLine.MatchString(f.Text) || config.HasSecrets(f.Name, f.Text) {
 		return 0o600
 	}
 	return 0o644

@@ -137,7 +137,8 @@ func (i *initializing) keepSecrets(ctx context.Context, a *setup.Answers, old *i
 	if keys := found[config.AuthkeysName]; keys != "" {
 		earlier.Keys = []byte(keys)
 	}
-	if m := sharedSecret.FindStringSubmatch(found["drbd.conf"]); m != nil {
+	secretFile, _ := files.MirrorSecret(a.Slot.Resource(), "")
+	if m := sharedSecret.FindStringSubmatch(found["drbd.conf"] + found[secretFile]); m != nil {
 		earlier.Secret = m[1]
 	}
 	if old != nil || maps.Equal(found, initFiles(earlier.Files()).set()) {

@@ -50,7 +50,8 @@ func TestNodeAddAsksForThePasswordOfABMC(t *testing.T) {
 		if err != nil || strings.Contains(out.String(), "hunter2") {
 			t.Fatalf("%v\n%s", err, &out)
 		}
-		wantText(t, w, "ab", haCF, "password=hunter2", true)
+		wantText(t, w, "ab", fenceSecret, "password=hunter2", true)
+		wantText(t, w, "ab", haCF, "hunter2", false)
 	})
 }
 

@@ -24,7 +24,7 @@ var rekeyVerb = verb{
 	Details: `This verb replaces the key in authkeys on all nodes, in three phases, so that no heartbeat is lost. A witness gets a key that is derived from it.
 It then gives each mirror a new shared-secret. The services keep running, but an encrypted mirror reconnects, and writes may wait for that.
 For a witness that was added as HOST:PORT, it twice writes a file and waits until you have copied it there.
-All nodes must be up. To change the password of a fence device, edit ha.cf and run "hb apply".`,
+All nodes must be up. To change the password of a fence device, edit the file that has it and run "hb apply".`,
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.rekey(ctx)) },
 }
 
@@ -129,8 +129,8 @@ func (c *call) rekey(ctx context.Context) error {
 		if files, err = e.Done(); err != nil {
 			return err
 		}
-		if i := slices.IndexFunc(r.Hosts, func(h *drbd.Host) bool { return !slices.Contains(c.Nodes, strings.ToLower(h.Name())) }); i >= 0 {
-			return fmt.Errorf("the mirror %s also runs on %s, which is not a node and would be locked out; change the secrets by hand", r.Name, r.Hosts[i].Name())
+		if host := c.foreignHost(r); host != "" {
+			return fmt.Errorf("the mirror %s also runs on %s, which is not a node and would be locked out; change the secrets by hand", r.Name, host)
 		}
 		if len(r.Hosts) > 1 {
 			reconnecting = append(reconnecting, r.Name)
@@ -147,4 +147,14 @@ func (c *call) rekey(ctx context.Context) error {
 		return err
 	}
 	return c.Do(ctx, steps)
+}
+
+// foreignHost returns a host of a mirror that is not a node, or "".
+func (c *call) foreignHost(r *drbd.Resource) string {
+	for _, h := range r.Hosts {
+		if !slices.Contains(c.Nodes, strings.ToLower(h.Name())) {
+			return h.Name()
+		}
+	}
+	return ""
 }

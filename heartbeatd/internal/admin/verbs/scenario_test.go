@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -68,7 +69,7 @@ func (s scenario) hasFinished(out fmt.Stringer) bool {
 // reports success, it is repeated. Every run must end in the same state.
 func (s scenario) explore(t *testing.T) {
 	if s.state == nil {
-		s.state = (*hosttest.World).State
+		s.state = func(w *hosttest.World) string { return madeSecret.ReplaceAllString(w.State(), "NEW") }
 	}
 	want, known := "", false
 	s.disturb(t, hosttest.FaultKinds, func(t *testing.T, w *hosttest.World, finished bool) {
@@ -186,3 +187,6 @@ func (s scenario) disturb(t *testing.T, kinds []hosttest.FaultKind, then func(t 
 		}
 	}
 }
+
+// madeSecret matches what newSecret returns.
+var madeSecret = regexp.MustCompile(`[0-9a-f]{48}`)

@@ -85,7 +85,10 @@ func (c *call) withFencing(ctx context.Context, set files.Set) (files.Set, error
 	if err := c.askPasswords(ctx, &a); err != nil {
 		return nil, err
 	}
-	next, err := withDevices(set, c.Env(), nodes, a.Devices)
+	if a.Peers, err = reachedPeers(ctx, c.Session); err != nil {
+		return nil, err
+	}
+	next, err := withDevices(set, c.Env(), &a)
 	if err != nil {
 		return nil, err
 	}
@@ -98,14 +101,17 @@ func (c *call) withFencing(ctx context.Context, set files.Set) (files.Set, error
 }
 
 // withDevices returns the files with the lines for the devices, in place of those for the same nodes.
-func withDevices(set files.Set, env files.Env, nodes []string, devices []setup.Device) (files.Set, error) {
-	byUser := map[string][]string{}
-	for _, d := range devices {
-		line := design.FenceLine(nodes, d.Node, d.Type, d.Params)
+func withDevices(set files.Set, env files.Env, a *setup.Answers) (files.Set, error) {
+	byUser, nodes := map[string][]string{}, a.Names()
+	all, secrets := a.FenceLines()
+	for _, line := range all {
 		user := strings.Fields(line)[1]
 		byUser[user] = append(byUser[user], line)
 	}
 	e := set.Edit(env)
+	for _, f := range secrets {
+		e.SetSecrets(f.Name, f.Text)
+	}
 	for _, user := range []string{"*", nodes[1], nodes[0]} {
 		lines := byUser[user]
 		if len(lines) == 0 || reflect.DeepEqual(files.Find(config.HACfName, strings.Join(lines, "\n")), set.Find(config.HACfName, "stonith_host", user)) {

@@ -170,15 +170,23 @@ func (c *call) compareWithInit(ctx context.Context, order []string, inInit int) 
 }
 
 func TestNewFenceDeviceReplacesTheOldOne(t *testing.T) {
-	env, nodes := files.Env{Dir: hosttest.Dir}, []string{"a", "b"}
+	env := files.Env{Dir: hosttest.Dir}
 	set := files.Set{"ha.cf": "node a b\nstonith_host b fence_ipmilan ip=old\nstonith_host a fence_ipmilan password=\"x  #y\"\n"}
-	devices := []setup.Device{{Node: "a", Type: "fence_ipmilan", Params: []string{"ip=new"}}}
-	next, err := withDevices(set, env, nodes, devices)
+	a := &setup.Answers{Nodes: []setup.Node{{Name: "a"}, {Name: "b"}}, Devices: []setup.Device{{Node: "a", Type: "fence_ipmilan", Params: []string{"ip=new"}}}}
+	next, err := withDevices(set, env, a)
 	if want := "node a b\nstonith_host a fence_ipmilan password=\"x  #y\"\nstonith_host b fence_ipmilan ip=new\n"; err != nil || next["ha.cf"] != want {
 		t.Fatalf("got %q, %v", next["ha.cf"], err)
 	}
-	if again, err := withDevices(next, env, nodes, devices); err != nil || !maps.Equal(again, next) {
+	if again, err := withDevices(next, env, a); err != nil || !maps.Equal(again, next) {
 		t.Errorf("a repetition gives %q, %v", again["ha.cf"], err)
+	}
+	a.Peers, a.Devices[0].Params = setup.CurrentPeers, []string{"ip=new", "password=hidden"}
+	if next, err = withDevices(next, env, a); err != nil || next["fence-a.secret"] != "password=hidden\n" || strings.Contains(next["ha.cf"], "hidden") {
+		t.Fatalf("a password gives %q, %v", next, err)
+	}
+	a.Devices[0].Params = []string{"ip=new"}
+	if next, err = withDevices(next, env, a); err != nil || next["fence-a.secret"] != "" {
+		t.Errorf("the unused password remains: %q, %v", next, err)
 	}
 }
 

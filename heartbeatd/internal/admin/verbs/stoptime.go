@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/setup"
 )
 
 // pausableOn returns design.Cluster.Pausable. It examines the units only on this node, because hb check compares them with those of the peer.
@@ -33,6 +34,15 @@ func hasOlderNode(ctx context.Context, s *run.Session) (bool, error) {
 	}
 	node, err := s.NodeBefore(ctx, "0.7.0")
 	return node != "", err
+}
+
+// reachedPeers is hasOlderNode for new files.
+func reachedPeers(ctx context.Context, s *run.Session) (setup.Peers, error) {
+	older, err := hasOlderNode(ctx, s)
+	if older {
+		return setup.OlderPeers, err
+	}
+	return setup.CurrentPeers, err
 }
 
 // withFreeze lets a cluster wait for the operator, if it needs that and its nodes can.

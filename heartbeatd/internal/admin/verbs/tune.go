@@ -27,6 +27,7 @@ Run it after an upgrade, after a migration from Heartbeat, or after you have add
 
 The services keep running. For new lines in drbdd.cf, drbdd is restarted on one node after the other, during which I/O waits briefly.
 The verb also adds heartbeats on the network of the fence devices and the witness (bcast), and adjusts a mirror that runs with older settings.
+It encrypts the heartbeats, and gives each mirror "tls yes", for which the mirror reconnects and may get a new secret.
 A running PostgreSQL gets recovery_init_sync_method = syncfs with ALTER SYSTEM, which "hb undo" does not take back.
 All nodes must be active, and the mirrors in sync.
 
@@ -54,7 +55,7 @@ var timingsOption = getopt.Row{Name: "timings", Value: "fast|normal|slow", Help:
 const linksSetting = "bcast"
 
 func (c *call) tune(ctx context.Context) error {
-	known := append(design.Names(), linksSetting, syncMethod)
+	known := append(design.Names(), linksSetting, syncMethod, encryptSetting, drbd.OptionTLS)
 	for _, name := range slices.Concat(c.options["keep"], c.options["reset"]) {
 		if !slices.Contains(known, name) {
 			return usageError("%q is not one of the settings, which are %s", name, change.List(known))
@@ -117,17 +118,30 @@ func (c *call) tune(ctx context.Context) error {
 	if err := c.mentionPeersDrbdd(ctx, conf, mirrors, d); err != nil {
 		return err
 	}
+	tuned, err := stages[design.Drbdd].Config(c.Env())
+	if err != nil {
+		return err
+	}
+	encryption, final, err := c.encryptHeartbeats(stages[design.Drbdd], tuned)
+	if err != nil {
+		return err
+	}
+	tls, final, err := c.requireTLS(ctx, final, cluster)
+	if err != nil {
+		return err
+	}
 	steps := slices.Concat(
 		c.applyStep("Apply what the other settings need.", current, stages[design.Prepare]),
 		c.applyStep("Add the protections.", stages[design.Prepare], stages[design.Protect]),
 		c.applyStep("Apply the timings.", stages[design.Protect], stages[design.Rely]),
 		adjusts, recoveries,
-		c.applyStep("Apply drbdd.cf.", stages[design.Rely], stages[design.Drbdd]))
+		c.applyStep("Apply drbdd.cf.", stages[design.Rely], stages[design.Drbdd]),
+		encryption, tls)
 	if len(steps) == 0 {
 		c.Printf("There is nothing to change.")
 		return nil
 	}
-	if !maps.Equal(current, stages[design.Drbdd]) {
+	if !maps.Equal(current, final) {
 		if err := c.checkTuned(ctx, conf, cluster.Mirrors, stages[design.Drbdd]); err != nil {
 			return err
 		}
