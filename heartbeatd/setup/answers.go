@@ -58,8 +58,9 @@ type Answers struct {
 	Slow     bool // --timings=slow
 	Fast     bool // --timings=fast
 	Peers    Peers
-	Virtual  bool // The nodes are virtual machines.
-	Pausable bool // All groups have a mirror and can be paused, so a short stop time is enough.
+	ConfDir  string // This is where ha.cf will be. It is needed unless Peers is UnknownPeers.
+	Virtual  bool   // The nodes are virtual machines.
+	Pausable bool   // All groups have a mirror and can be paused, so a short stop time is enough.
 
 	Gateway   netip.Addr // the ping node; not valid: none
 	NoGateway bool       // the operator wants none, so none is detected

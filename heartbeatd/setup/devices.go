@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -64,7 +65,7 @@ func (a *Answers) FenceLines() (lines []string, secrets []File) {
 				name += "." + strconv.Itoa(count[name])
 			}
 			secrets = append(secrets, File{name + config.SecretSuffix, text})
-			params = append(params, fence.SecretsFile+"="+config.HADir+"/"+name+config.SecretSuffix)
+			params = append(params, fence.SecretsFile+"="+path.Join(a.ConfDir, name+config.SecretSuffix))
 		}
 		lines = append(lines, design.FenceLine(a.Names(), d.Node, d.Type, params))
 	}

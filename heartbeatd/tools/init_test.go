@@ -144,7 +144,7 @@ func TestInitQuestions(t *testing.T) {
 		`"serv-b" has no address; use serv-b=ADDRESS`, `"sdb" is not a valid disk`, "mount point [/var/lib/postgresql]: ",
 		"# ==> " + dir + "/haresources\nserv-a drbddisk::r0 Filesystem::/dev/drbd0::/var/lib/postgresql::ext4 192.0.2.10/24 postgresql web\n",
 		"on serv-b { address 198.51.100.12:7788; }", "\nping 192.0.2.1 ", "\nalert /bin/true\n", "authkeys\n(secret, not shown)\n",
-		"Write these files? [y/N] " + dir + "/ha.cf  haresources  authkeys  haext.cf  drbd.conf: written for serv-a and serv-b\n",
+		"Write these files? [y/N] " + dir + "/ha.cf  haresources  authkeys  haext.cf  drbd.conf  fence-serv-a.secret  fence-serv-b.secret: written for serv-a and serv-b\n",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing:\n%s", want, got)
@@ -153,7 +153,8 @@ func TestInitQuestions(t *testing.T) {
 	if regexp.MustCompile(`[0-9a-f]{40}|one,|#1|=two`).MatchString(got) {
 		t.Errorf("a secret is on the screen:\n%s", got)
 	}
-	if ha := text(dir + "/ha.cf"); !strings.Contains(ha, `serv-b fence_ipmilan ip=203.0.113.11 username=admin password="one, #1"`+"\n") {
+	file := dir + "/fence-serv-a.secret"
+	if ha := text(dir + "/ha.cf"); !strings.Contains(ha, "serv-b fence_ipmilan ip=203.0.113.11 username=admin secrets_file="+file+"\n") || text(file) != `password="one, #1"`+"\n" {
 		t.Errorf("ha.cf lacks the password:\n%s", ha)
 	}
 }

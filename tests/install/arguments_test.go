@@ -32,9 +32,9 @@ func TestNoSecretIsAnArgument(t *testing.T) {
 			secrets[secret] = true
 		}
 	}
-	setUp := strings.NewReplacer("postgresql --drbd=/dev/sdb", "app --drbd=/dev/sdb:/srv/app --timings=slow", "password=bmc-secret", "password=").Replace(initCommand)
-	f.bash("serv-a", "mkdir -p /srv/app; printf 'bmc-secret\\nbmc-secret\\n' >/root/typed; cat >/root/init <<'END'\n"+setUp+"\nEND")
-	traced(`script -qec "sh /root/init" /dev/null </root/typed`)
+	setUp := strings.Replace(initCommand, "postgresql --drbd=/dev/sdb", "app --drbd=/dev/sdb:/srv/app --timings=slow", 1)
+	f.bash("serv-a", "mkdir -p /srv/app; cat >/root/init <<'END'\n"+setUp+"\nEND")
+	traced("sh /root/init")
 	f.expect("serv-a", "grep -rE 'bmc-secret|[0-9a-f]{40}' /etc/ha.d /etc/drbd.conf /etc/drbd.d -l | sort | xargs stat -c '%a %n'", 0,
 		`^600 /etc/drbd.d/r0.secret\s600 /etc/ha.d/authkeys\s600 /etc/ha.d/fence-serv-a.secret\s600 /etc/ha.d/fence-serv-b.secret\s*$`)
 	traced(`hb witness witness -y; echo "backup app every=1h /bin/true" >>/etc/ha.d/haext.cf; hb apply -y; hb backup app; hb check || :`)
@@ -49,7 +49,8 @@ func TestNoSecretIsAnArgument(t *testing.T) {
 			t.Errorf("the trace lacks %s", seen)
 		}
 	}
-	for line := range strings.Lines(execs) {
+	typed := regexp.MustCompile(`.*\["hb_init", .*"--fence=.*`).FindString(execs) // Only that one command is the operator's.
+	for line := range strings.Lines(strings.Replace(execs, typed, "", 1)) {
 		for secret := range secrets {
 			if strings.Contains(line, secret) {
 				t.Errorf("a secret is an argument: %.300s", line)

@@ -51,7 +51,7 @@ func (c *Cluster) testConfig(ctx context.Context, n int) error {
 
 const fenceAdvice = `The usual causes are a wrong address or plug, user name or password and, for IPMI, a missing lanplus=1 or a wrong cipher (try cipher=3 and cipher=17).
 Repeat the command with a corrected --fence option or password; the dialogue remembers your answers.
-Or correct the stonith_host line in %s on %s, and run there: hb init --apply`
+Or correct the stonith_host line in %s, or its secrets_file, on %s, and run there: hb init --apply`
 
 // judge turns the failures of hb_check into an error. Only the missing mirror is expected.
 func (c *Cluster) judge(n int, failures []host.Finding) error {

@@ -23,7 +23,7 @@ func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
 	a.Keys, a.Secret = []byte("auth 1\n1 sha1 "+newSecret()[:digits]+"\n"), newSecret()[:digits]
 	a.NoMailer = i.usual() && !i.site.Mailer // With -d the files may be for other machines.
 	if i.usual() {
-		a.Peers = setup.AssumedPeers
+		a.Peers, a.ConfDir = setup.AssumedPeers, i.Dir
 	} else if !a.NoEncrypt {
 		a.Encrypt = true
 	}

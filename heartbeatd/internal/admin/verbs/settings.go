@@ -76,7 +76,7 @@ func (c *call) withFencing(ctx context.Context, set files.Set) (files.Set, error
 	if len(nodes) != 2 {
 		return nil, usageError(`--fence: with %d nodes, edit the stonith_host lines in ha.cf and run "hb apply"`, len(nodes))
 	}
-	a := setup.Answers{Nodes: []setup.Node{{Name: nodes[0]}, {Name: nodes[1]}}}
+	a := setup.Answers{Nodes: []setup.Node{{Name: nodes[0]}, {Name: nodes[1]}}, ConfDir: c.Dir}
 	for _, value := range c.options["fence"] {
 		if err := a.AddDevice(value); err != nil {
 			return nil, usageError("--fence: %v", err)
