@@ -49,7 +49,7 @@ func TestAWitnessCannotChooseTextForANodeToSign(t *testing.T) {
 }
 
 func TestANodeFollowsTheKeysThatTheWitnessHas(t *testing.T) {
-	l := &lab{t: t, dir: t.TempDir()}
+	l := &lab{t: t, dir: t.TempDir(), identifies: true}
 	l.cluster("web", "one")
 	l.start()
 	defer l.stop()

@@ -100,7 +100,7 @@ func parseSay(frame []byte, keys *message.Keys) (a quorum.Answer, nonce string, 
 	}
 	run, number, err := numbers(m)
 	// The node repeats this field in a request that it may sign with the cluster's key, so it must not be free text.
-	if err != nil || m.Get("t") != typeSay || strings.Trim(m.Get("witness"), "0123456789abcdef") != "" {
+	if err != nil || m.Get("t") != typeSay || strings.Trim(m.Get("witness"), "0123456789abcdef.") != "" {
 		return a, "", errWire
 	}
 	return quorum.Answer{Run: run, Number: number, Witness: m.Get("witness"), Holder: m.Get("holder"), Done: m.Get("done") == "1",

@@ -28,7 +28,8 @@ type lab struct {
 	conn net.PacketConn
 	over chan struct{}
 
-	memory string
+	memory     string
+	identifies bool // The nodes name their machines, as the daemon does.
 }
 
 func keysOf(secret string) *message.Keys {
@@ -69,6 +70,9 @@ func (l *lab) node(cluster, name, secret string, run uint64) func(do quorum.Op) 
 	c, err := Dial(l.addr, cluster, name, run, keysOf(secret), func(_ uint64, a quorum.Answer) { said <- a.Holder })
 	if err != nil {
 		l.t.Fatal(err)
+	}
+	if l.identifies {
+		c.Identify("machine-"+name, 0, time.Minute)
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	over := make(chan struct{})
@@ -173,7 +177,7 @@ func TestIdentityOfAMachineIsTransmitted(t *testing.T) {
 	if got, _, err := parseAsk(appendAsk("web", "n", r, keys), keys); got != r {
 		t.Errorf("got %+v (%v), want %+v", got, err, r)
 	}
-	a := quorum.Answer{Witness: "a1", Refused: true, Duplicate: "10.0.0.1"}
+	a := quorum.Answer{Witness: "a1.1", Refused: true, Duplicate: "10.0.0.1"}
 	if got, _, err := parseSay(appendSay("n", a, keys), keys); got != a {
 		t.Errorf("got %+v (%v), want %+v", got, err, a)
 	}

@@ -35,7 +35,7 @@ func TestNoSecretIsAnArgument(t *testing.T) {
 	setUp := strings.Replace(initCommand, "postgresql --drbd=/dev/sdb", "app --drbd=/dev/sdb:/srv/app --timings=slow", 1)
 	f.bash("serv-a", "mkdir -p /srv/app; cat >/root/init <<'END'\n"+setUp+"\nEND")
 	traced("sh /root/init")
-	f.expect("serv-a", "grep -rE 'bmc-secret|[0-9a-f]{40}' /etc/ha.d /etc/drbd.conf /etc/drbd.d -l | sort | xargs stat -c '%a %n'", 0,
+	f.expect("serv-a", "grep -rE 'bmc-secret|\\b[0-9a-f]{40}\\b' /etc/ha.d /etc/drbd.conf /etc/drbd.d -l | sort | xargs stat -c '%a %n'", 0,
 		`^600 /etc/drbd.d/r0.secret\s600 /etc/ha.d/authkeys\s600 /etc/ha.d/fence-serv-a.secret\s600 /etc/ha.d/fence-serv-b.secret\s*$`)
 	traced(`hb witness witness -y; echo "backup app every=1h /bin/true" >>/etc/ha.d/haext.cf; hb apply -y; hb backup app; hb check || :`)
 	traced(`hb rekey -y; hb report /root/report.tar.gz`)

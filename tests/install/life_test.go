@@ -74,12 +74,13 @@ mariadb -e "CREATE DATABASE shop; CREATE TABLE shop.orders (id bigint); INSERT I
 }
 
 func (l *life) rekey() {
-	const secrets = `grep -ohE '[0-9a-f]{32,}' /etc/ha.d/authkeys /etc/drbd.conf`
+	const secrets = `grep -ohE '[0-9a-f]{32,}' /etc/ha.d/authkeys /etc/drbd.d/*.secret`
 	old := strings.Fields(l.sh("serv-a", secrets))
 	l.hb("serv-a", "rekey")
 	inUse := l.sh("serv-b", "cat /etc/ha.d/authkeys; drbdsetup show all") + l.sh("witness", "cat /etc/ha.d/witness/*/authkeys")
 	next := strings.Fields(l.sh("serv-a", secrets))
 	l.want(inUse, next...)
+	l.want(inUse, l.sh("serv-a", "hb_keygen --witness"))
 	if len(next) != 3 || slices.ContainsFunc(old, func(s string) bool { return strings.Contains(inUse, s) }) {
 		l.t.Errorf("the secrets were %q and are %q, and this is in use:\n%s", old, next, inUse)
 	}
