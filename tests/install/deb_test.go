@@ -155,7 +155,7 @@ func TestDebLife(t *testing.T) {
 	state := []string{"/var/lib/heartbeat/hb_uuid", "/var/lib/heartbeat/hb_generation", "/var/lib/heartbeat/hb_peers", "/var/lib/heartbeat/hb_fences", "/var/lib/heartbeat/hb_left",
 		"/var/lib/heartbeat/hb_maintenance", "/var/lib/heartbeat/hb_no_quorum", "/var/lib/heartbeat/hb_quorum", "/var/lib/heartbeat/witness/linux-ha", "/var/lib/drbd/drbd-minor-0.lkbd",
 		"/etc/ha.d/authkeys.20260102-030405", "/etc/ha.d/ha.cf.20260102-030405.1", "/etc/drbd.conf.20260102-030405", "/etc/drbd.d/user.res.20260102-030405",
-		"/etc/ha.d/hb_init.state", "/etc/ha.d/hb_init.answers", "/var/lib/heartbeat/changes/previous/authkeys", "/var/lib/heartbeat/backup/old/authkeys"}
+		"/etc/ha.d/fence-serv-a.secret", "/etc/drbd.d/user.secret", "/etc/ha.d/hb_init.state", "/etc/ha.d/hb_init.answers", "/var/lib/heartbeat/changes/previous/authkeys", "/var/lib/heartbeat/backup/old/authkeys"}
 	for _, name := range append(state, "/var/lib/drbd/disk.img", "/var/lib/heartbeat/cores/root/core") {
 		s.Write(name, "x", 0o600)
 	}
