@@ -71,3 +71,8 @@ func (n *Node) viewVirtualIPs(v *View) {
 		}
 	}
 }
+
+// BalancerReached says that the load balancer has just checked this node, or has answered its ping.
+type BalancerReached struct{}
+
+func (BalancerReached) event() {}

@@ -186,6 +186,8 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.host.set(ev)
 	case Files:
 		n.files.Set(ev.manifests)
+	case BalancerReached:
+		n.clientnet.BalancerReached()
 	case Carriers:
 		n.setCarriers(ev)
 	case VirtualIPs:

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +26,19 @@ func parseMetrics(e *Ext, word, rest token, at func(token) Pos) ([]string, Findi
 	}
 	e.Metrics = address
 	return []string{address}, nil
+}
+
+// StatusPort returns the port of the metrics line, with its address unless the port is open at the node's own address
+// anyway. It is the zero value if the line is missing or has a host name.
+func (e *Ext) StatusPort() netip.AddrPort {
+	if port, err := strconv.ParseUint(strings.TrimPrefix(e.Metrics, ":"), 10, 16); err == nil {
+		return netip.AddrPortFrom(netip.Addr{}, uint16(port))
+	}
+	at, _ := netip.ParseAddrPort(e.Metrics)
+	if at.Addr().IsUnspecified() {
+		return netip.AddrPortFrom(netip.Addr{}, at.Port())
+	}
+	return at
 }
 
 // Shared are the lines that shall be the same on all nodes, in an order that does not depend on the file's.

@@ -215,6 +215,9 @@ func (d *Daemon) newAddressWatch(runner *resource.Runner) *addresses.Watch {
 		},
 		Mirrors: func() config.Mirrors { return sysenv.Mirrors(d.paths.Conf) },
 	}
+	if extOf(d.conf).Metrics != "" {
+		o.AtNode, o.OwnAddress = d.conf.AtNode, statusAddress(d.conf)
+	}
 	for _, way := range ways(d.conf.HA) {
 		if way.Kind != "serial" && !slices.Contains(o.Links, way.Link) {
 			o.Links = append(o.Links, way.Link)

@@ -7,45 +7,59 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"net/netip"
+	"path"
 	"strconv"
+	"strings"
+
+	"github.com/pires/go-proxyproto"
 
 	"example.org/classicha.git/internal/metrics/page"
 )
 
 // Serve is a Server for page.Page.
 func Serve(ctx context.Context, l net.Listener, p *page.Page) error {
-	mux := http.NewServeMux()
-	handle := func(path, contentType string, p *page.Page) {
-		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {
-			text := p.Current(ctx) // not the request's context: other clients get the same text
-			w.Header().Set("Content-Type", contentType)
-			w.Header().Set("Content-Length", strconv.Itoa(len(text)))
-			w.Header().Set("Cache-Control", "no-store")
-			_, _ = w.Write(text)
-		})
-	}
-	handle(page.Path, page.ContentType, p)
-	if p.Index != nil {
-		handle("/{$}", "text/html; charset=utf-8", p.Index)
-	}
-	if p.Active != nil {
-		mux.HandleFunc("GET /active/{group...}", func(w http.ResponseWriter, r *http.Request) {
-			word, yes := p.Active(r.PathValue("group"))
-			w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-			w.Header().Set("Cache-Control", "no-store")
-			if !yes {
-				w.WriteHeader(http.StatusServiceUnavailable)
-			}
-			_, _ = io.WriteString(w, word+"\n")
-		})
-	}
 	s := &http.Server{
-		Handler:     mux,
-		ReadTimeout: page.Timeout, ReadHeaderTimeout: page.Timeout, WriteTimeout: page.Timeout,
+		Handler:                      http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { answer(ctx, w, r, p) }),
+		DisableGeneralOptionsHandler: true, // It would answer "OPTIONS *" with 200 on the standby too.
+		ReadTimeout:                  page.Timeout, ReadHeaderTimeout: page.Timeout, WriteTimeout: page.Timeout,
 		MaxHeaderBytes: page.MaxRequest,
 		ErrorLog:       log.New(io.Discard, "", 0), // clients must not be able to fill the log
 	}
 	s.SetKeepAlivesEnabled(false)
 	defer func() { _ = s.Close() }()
-	return s.Serve(l)
+	// A load balancer may begin its checks with a header of the PROXY protocol, which is skipped.
+	ignore := func(proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) { return proxyproto.IGNORE, nil }
+	return s.Serve(&proxyproto.Listener{Listener: l, ConnPolicy: ignore, ReadHeaderTimeout: page.Timeout})
+}
+
+// answer never redirects, as http.ServeMux would, because a load balancer takes that for a healthy server.
+func answer(ctx context.Context, w http.ResponseWriter, r *http.Request, p *page.Page) {
+	w.Header().Set("Cache-Control", "no-store")
+	name, contentType := path.Clean("/"+r.URL.Path), page.ContentType
+	switch group, isCheck := strings.CutPrefix(name+"/", "/active/"); {
+	case isCheck && p.Active != nil:
+		from, _ := netip.ParseAddrPort(r.RemoteAddr)
+		word, yes := p.Active(strings.TrimSuffix(group, "/"), from.Addr().Unmap())
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		if !yes {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		_, _ = io.WriteString(w, word+"\n")
+		return
+	case name == "/" && p.Index != nil:
+		p, contentType = p.Index, "text/html; charset=utf-8"
+	case name != page.Path:
+		http.NotFound(w, r)
+		return
+	}
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		w.Header().Set("Allow", "GET, HEAD")
+		http.Error(w, "only GET and HEAD are allowed", http.StatusMethodNotAllowed)
+		return
+	}
+	text := p.Current(ctx) // It is not the request's context, because other clients get the same text.
+	w.Header().Set("Content-Type", contentType)
+	w.Header().Set("Content-Length", strconv.Itoa(len(text)))
+	_, _ = w.Write(text)
 }

@@ -2,9 +2,11 @@ package httppage
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 	"sync"
 	"testing"
@@ -85,5 +87,29 @@ func TestOnlyTheMetricsCanBeRead(t *testing.T) {
 		if status, _ := fetch(t, method, "http://"+p.Address+path); status != want {
 			t.Errorf("%s: status %d, want %d", request, status, want)
 		}
+	}
+}
+
+func TestHealthChecksAsBalancersSendThem(t *testing.T) {
+	p := &page.Page{Server: Serve, Text: func(context.Context) string { return "" }, Active: func(group string, from netip.Addr) (string, bool) {
+		return "", group == "web" && from.IsLoopback()
+	}}
+	serve(t, p)
+	const proxy1, proxy2 = "PROXY TCP4 192.0.2.1 192.0.2.2 1 2\r\n", "\r\n\r\n\x00\r\nQUIT\n\x20\x00\x00\x00"
+	for request, want := range map[string]int{
+		"OPTIONS /active/web": 200, "POST /active/web": 200, "PUT /active/web": 200, proxy1 + "GET /active/web": 200, proxy2 + "HEAD /active/web": 200,
+		"GET //active/web": 200, "GET /active//web/": 200, "GET /active/web?x=1": 200,
+		"GET /active": 503, "GET /active/": 503, "GET //active/db": 503, "GET /activeweb": 404, "OPTIONS *": 404, "POST /metrics": 405,
+	} {
+		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", p.Address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got int
+		_, _ = io.WriteString(conn, request+" HTTP/1.0\r\n\r\n")
+		if _, err := fmt.Fscanf(conn, "HTTP/1.0 %d", &got); got != want {
+			t.Errorf("%q: got %d and %v, want %d", request, got, err, want)
+		}
+		_ = conn.Close()
 	}
 }

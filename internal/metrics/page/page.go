@@ -43,10 +43,12 @@ type Page struct {
 	Log  func(warn bool, text string)
 	// Server answers the connections of l until l fails or ctx ends. nil is the server of this package.
 	Server func(ctx context.Context, l net.Listener, p *Page) error
+	// Bound gets the error of each attempt to listen, or nil. It may be nil.
+	Bound func(error)
 	// Index has the HTML text that package httppage serves at "/". It may be nil.
 	Index *Page
 	// Active is what package httppage asks for "/active/GROUP". It returns a word for people, and whether that means yes. It may be nil.
-	Active func(group string) (word string, yes bool)
+	Active func(group string, from netip.Addr) (word string, yes bool)
 
 	mu   sync.Mutex
 	text []byte
@@ -59,6 +61,9 @@ func (p *Page) Serve(ctx context.Context) {
 	told := false
 	for ctx.Err() == nil {
 		l, err := p.listen(ctx)
+		if p.Bound != nil {
+			p.Bound(err)
+		}
 		if err == nil {
 			if told {
 				p.Log(false, fmt.Sprintf("metrics are served at %s", p.Address))
@@ -79,7 +84,7 @@ func (p *Page) listen(ctx context.Context) (net.Listener, error) {
 	if p.Host != nil {
 		host := p.Host()
 		if !host.IsValid() {
-			return nil, errors.New("no heartbeat link has an address")
+			return nil, errors.New("the first heartbeat link has no address")
 		}
 		address = net.JoinHostPort(host.String(), address)
 	}

@@ -53,3 +53,20 @@ func TestCarrierOfAnnouncedAddresses(t *testing.T) {
 		}
 	}
 }
+
+func TestTheNodesOwnAddressIsAClientPath(t *testing.T) {
+	const up = net.FlagUp | net.FlagRunning
+	own := []netaddr.Address{{Interface: "eth0", Prefix: netip.MustParsePrefix("192.0.2.1/24")}}
+	w := newCarrierWatch(Options{Groups: []resource.Group{groupOf("Other"), groupOf("Svc")}, AtNode: []string{"Svc"}, Links: []string{"eth0", "eth1"},
+		OwnAddress: own[0].IP, Mirrors: func() config.Mirrors { return config.Mirrors{} }})
+	for i, c := range []struct {
+		eth0, eth1 net.Flags
+		addresses  []netaddr.Address
+		lost       bool
+	}{{up, up, own, false}, {up, 0, own, false}, {net.FlagUp, up, own, true}, {up, up, nil, true}, {up, up, own, false}} {
+		ev, _ := w.check(netaddr.Machine{Interfaces: map[string]net.Flags{"eth0": c.eth0, "eth1": c.eth1}, Addresses: c.addresses})
+		if got := fmt.Sprint(ev.Lost); c.lost && got != "[{1 -1 192.0.2.1 eth0}]" || !c.lost && got != "[]" {
+			t.Errorf("step %d: %s is lost", i, got)
+		}
+	}
+}

@@ -22,6 +22,8 @@ type carrierWatch struct {
 	mirrors  func() config.Mirrors
 	reported *cluster.Carriers
 
+	own ownPath
+
 	announced    []*announced
 	rerouting    bool // An announced address lacks carrier, and a new route may end that.
 	linkType     func(name string) string
@@ -46,6 +48,7 @@ func newCarrierWatch(o Options) *carrierWatch {
 			}
 		}
 	}
+	w.own = newOwnPath(o)
 	for _, a := range o.Announcements {
 		w.addAnnounced(o.Node, a)
 	}
@@ -63,6 +66,7 @@ func (w *carrierWatch) check(m netaddr.Machine) (ev cluster.Carriers, changed bo
 			ev.Lost = append(ev.Lost, cluster.LostCarrier{Group: v.group, Resource: v.resource, Address: v.IP.String(), Interface: name})
 		}
 	}
+	w.own.check(m, &ev)
 	lost := w.lostAnnounced(m)
 	ev.Lost, w.rerouting = append(ev.Lost, lost...), len(lost) > 0
 	for _, link := range w.links {

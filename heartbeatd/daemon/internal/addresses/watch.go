@@ -32,9 +32,11 @@ type Options struct {
 	Node           string
 	Groups         []resource.Group
 	Announcements  []config.Announcement
-	RunsEverywhere []string // These words of haresources may be active on all nodes.
-	Links          []string // These are the interfaces of the heartbeat links.
-	Unmanaged      bool     // The daemon starts no groups, so their carrier does not matter.
+	RunsEverywhere []string          // These words of haresources may be active on all nodes.
+	Links          []string          // These are the interfaces of the heartbeat links.
+	AtNode         []string          // Clients reach the groups of these words at OwnAddress, through a load balancer.
+	OwnAddress     func() netip.Addr // It is not valid while the node lacks that address.
+	Unmanaged      bool              // The daemon starts no groups, so their carrier does not matter.
 
 	Runner   Runner
 	Mirrors  func() config.Mirrors // It reads drbd.conf.

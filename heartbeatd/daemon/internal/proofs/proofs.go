@@ -57,7 +57,7 @@ func New(deps Deps) *Prober {
 // Start plans the probes. It returns their source of evidence, which the monitors use too.
 func (s *Prober) Start(groups []resource.Group, monitored func(group, resource int) bool, runner *resource.Runner, start func(*exec.Cmd) error) *evidence.Host {
 	ext := s.Conf.Ext
-	plan := proof.Plan{Enabled: ext.Proofs, Exclude: ext.ProofsExclude, Gap: s.Conf.Gap(), SyncWrites: ext.SyncWrites, Unchosen: s.Conf.UnchosenSyncDirs()}
+	plan := proof.Plan{Enabled: ext.Proofs, Exclude: ext.ProofsExclude, Gap: s.Conf.Gap(), Status: ext.StatusPort(), SyncWrites: ext.SyncWrites, Unchosen: s.Conf.UnchosenSyncDirs()}
 	for g, group := range groups {
 		var specs []catalog.Spec
 		for _, r := range group.Resources {

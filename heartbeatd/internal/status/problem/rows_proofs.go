@@ -48,7 +48,7 @@ var proofs = []Row{
 		Kind: "port_unreachable", Severity: Warning, Traits: OwnWords | Advisory | Symptom | Unreached, Runbook: "clients-cannot-connect",
 		Next: []Step{{Text: "Check the firewall of the active node, and the route from {node}. To wait for the next test", Command: "hb status --wait"},
 			{Text: `If the port is closed to {node} on purpose, add "proofs_exclude PORT" to haext.cf instead`}},
-		Manual: "The standby has not reached a port of a virtual IP for 15 s.",
+		Manual: "The standby has not reached a port of a group for 15 s. With reachable_at_node, that includes the status port.",
 	},
 	{
 		Kind: "port_blocked_on_standby", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "clients-cannot-connect",
@@ -60,6 +60,11 @@ var proofs = []Row{
 		Kind: "port_taken_on_standby", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "the-standby-is-not-ready",
 		Next:   []Step{{Text: "Stop that program, or give it another port. To find it, run on {node}", Command: "ss -ltnp", On: "{node}"}},
 		Manual: "A program that does not belong to the group listens on one of its ports, on all addresses of the standby.",
+	},
+	{
+		Kind: "status_port_closed", Severity: Warning, Traits: Advisory, Runbook: "clients-cannot-connect",
+		Next:   []Step{{Text: "Stop the program that has the port, or correct the metrics line in haext.cf. To find the program, run on {node}", Command: "ss -ltnp", On: "{node}"}},
+		Manual: `A node with \fBreachable_at_node\fR cannot listen on the port of its \fBmetrics\fR line, so a load balancer would not send it any clients.`,
 	},
 	{
 		Kind: "default_route_missing", Severity: Warning, Traits: OwnWords | Advisory | Unreached, Runbook: "clients-cannot-connect",

@@ -280,6 +280,22 @@ func TestExpiredFileBehindARenewedCertificateIsAWarning(t *testing.T) {
 	p.want(t, health.Warning, "would present after a restart on port 5432 has expired")
 }
 
+func TestTheStatusPortIsPartOfThePath(t *testing.T) {
+	plan := proof.Plan{Enabled: true, Status: netip.AddrPortFrom(netip.Addr{}, 9664)}
+	plan.AddGroup([]catalog.Spec{catalog.DescribeWord("postgresql")}, func(int) bool { return true })
+	plan.ReachAtNode(0)
+	p := newPair(plan, 0)
+	p.listeners, p.reach = proof.Listeners{Complete: true, Own: netip.MustParseAddr(addressOf["a"])}, proof.Reach{Taken: true}
+	p.run(60)
+	p.want(t, health.OK, "")
+	p.blocks = map[string]bool{addressOf["b"]: true}
+	p.run(60)
+	p.want(t, health.Warning, "blocks port 9664 at the standby's address")
+	p.blocks, p.reach = nil, proof.Reach{Error: "no answer"}
+	p.run(60)
+	p.want(t, health.Warning, "b cannot reach the status port 192.0.2.1:9664")
+}
+
 func TestAGroupWithoutAVirtualIPIsReachedAtItsNode(t *testing.T) {
 	for _, asked := range []bool{false, true} {
 		plan := proof.Plan{Enabled: true}

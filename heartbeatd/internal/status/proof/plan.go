@@ -20,6 +20,9 @@ type Plan struct {
 
 	Moving []string // These are the mount points of the devices that follow their groups.
 
+	// Status is where a load balancer checks this node. Its address is not valid if the port is open at the node's own.
+	Status netip.AddrPort
+
 	SyncWrites []config.SyncDir
 	Synced     map[string][]config.SyncDir // By mount point, these of SyncWrites are about its group.
 	Unchosen   []config.SyncDir            // The groups need these lines, and haext.cf has none for their directories.

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -91,6 +92,10 @@ func (l Listeners) judge(t *Tracker, p *Probe) (f finding) {
 			}
 		}
 	}
+	// A standby with 0.6.0 would take its own status port for another program.
+	if status := netip.AddrPortFrom(cmp.Or(t.Status.Addr(), p.address), t.Status.Port()); atNode && t.Current() && status.Port() != 0 && slices.Contains(vips, status.Addr()) && !t.excludes(status) {
+		p.ports = append(p.ports, status)
+	}
 	slices.SortStableFunc(p.ports, func(a, b netip.AddrPort) int { return int(a.Port()) - int(b.Port()) })
 	p.ports = p.ports[:min(len(p.ports), maxPorts)]
 	return f
@@ -151,7 +156,11 @@ type Reach struct {
 }
 
 func (r Reach) judge(t *Tracker, p *Probe) finding {
-	if r.Error == "" && r.Taken {
+	isStatus := t.Groups[p.Group].AtNode && p.Port.Port() == t.Status.Port()
+	if r.Error != "" && isStatus {
+		return finding{kind: KindUnreachable, text: fmt.Sprintf("%s cannot reach the status port %s, which the load balancer needs: %s", t.node, p.Port, r.Error), grace: startTime}
+	}
+	if r.Error == "" && r.Taken && !isStatus {
 		return finding{kind: KindTakenOnStandby, text: fmt.Sprintf("group %s would not start on %s: another program listens on port %d there", t.groups[p.Group].Label(), t.node, p.Port.Port())}
 	}
 	if r.Error == "" {

@@ -21,6 +21,7 @@ type Network struct {
 	groups   *groups.Table
 	carriers *carrier.Tracker
 	links    []string
+	balancer time.Time // The load balancer was last in contact at this time.
 }
 
 // New returns the initial state.
@@ -60,8 +61,15 @@ func (cn *Network) RecentPing() time.Time {
 // LostWith reports whether one of two nodes has lost its clients together with its peer. An older loss does not
 // count: the peer would have taken over if it were better off.
 func (cn *Network) LostWith(p *roster.Peer) bool {
-	return len(cn.roster.Nodes) == 2 && !p.LastStatus.IsZero() && cn.LostAt(cn.RecentPing()).After(p.LastStatus.Add(-cn.cfg.Deadtime))
+	lost := cn.LostAt(cn.RecentPing())
+	if cn.balancer.Before(cn.RecentPing()) { // A silent balancer may just be switched off, so it only breaks this tie.
+		lost = model.Later(lost, cn.balancer)
+	}
+	return len(cn.roster.Nodes) == 2 && !p.LastStatus.IsZero() && lost.After(p.LastStatus.Add(-cn.cfg.Deadtime))
 }
+
+// BalancerReached takes the event of that name.
+func (cn *Network) BalancerReached() { cn.balancer = cn.clock.Now }
 
 // ReachesAll reports whether this node could serve every group.
 func (cn *Network) ReachesAll() bool {
