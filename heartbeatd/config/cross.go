@@ -101,27 +101,35 @@ func (p *haParser) checkNodes() {
 		from = NodeinfoName
 	}
 	text := fmt.Sprintf("this host is named %q (%s), which is not one of the nodes", ha.Node, from)
-	addNode := "add node " + ha.Node
-	remedy := addNode
+	remedy := "add node " + ha.Node
 	at := p.where("node")
 	if len(ha.Nodes) > 0 {
 		text += " " + strings.Join(ha.Nodes, " ")
-		short, _, _ := strings.Cut(ha.Node, ".")
-		for _, n := range ha.Nodes {
-			nShort, _, _ := strings.Cut(n, ".")
-			switch {
-			case nShort == short:
-				text = fmt.Sprintf("this host is named %q (%s), but the file has %q: the names must match exactly, including the domain", ha.Node, from, n)
-				remedy = fmt.Sprintf("write node %s here and in haresources on all nodes, or put %s into %s/%s on this host", ha.Node, n, HADir, NodeinfoName)
-			case Nearest(ha.Node, []string{n}) != "" && remedy == addNode:
-				remedy = fmt.Sprintf("add node %s, or correct %q if it is a typo", ha.Node, n)
+		if n := ha.SameHost(); n != "" {
+			text = fmt.Sprintf("this host is named %q (%s), but the file has %q: the names must match exactly, including the domain", ha.Node, from, n)
+			remedy = fmt.Sprintf("run hostnamectl set-hostname %s; or, for a new cluster, write %s here, in haresources and in drbd.conf on all nodes", n, ha.Node)
+			if p.env.NodeinfoUsed {
+				remedy = fmt.Sprintf("put %s into %s/%s on this host", n, HADir, NodeinfoName)
 			}
+		} else if i := slices.IndexFunc(ha.Nodes, func(n string) bool { return Nearest(ha.Node, []string{n}) != "" }); i >= 0 {
+			remedy = fmt.Sprintf("add node %s, or correct %q if it is a typo", ha.Node, ha.Nodes[i])
 		}
 	}
 	p.fail(at, text, remedy,
 		"ERROR: Current node ["+ha.Node+"] not in configuration!",
 		"info: By default, cluster nodes are named by `uname -n` and must be declared with a 'node' directive in the ha.cf file.",
 		"info: See also: http://linux-ha.org/wiki/Ha.cf#node_directive")
+}
+
+// SameHost returns the node whose name differs from this host's at most in its domain, or "".
+func (h *HA) SameHost() string {
+	short, _, _ := strings.Cut(h.Node, ".")
+	for _, n := range h.Nodes {
+		if other, _, _ := strings.Cut(n, "."); other == short {
+			return n
+		}
+	}
+	return ""
 }
 
 // checkTimes fills in the times that depend on deadtime and compares them.

@@ -214,8 +214,8 @@ func TestExplained(t *testing.T) {
 func TestNodeNameMismatch(t *testing.T) {
 	for _, c := range []struct{ host, nodes, want string }{
 		{"Node1", "NODE1 node2", ""},
-		{"node1.example.com", "node1 node2", "write node node1.example.com here and in haresources on all nodes, or put node1 into /etc/ha.d/nodeinfo on this host"},
-		{"node1", "node1.example.com node2", "write node node1 here and in haresources on all nodes, or put node1.example.com into /etc/ha.d/nodeinfo on this host"},
+		{"node1.example.com", "node1 node2", "run hostnamectl set-hostname node1; or, for a new cluster, write node1.example.com here, in haresources and in drbd.conf on all nodes"},
+		{"node1", "node1.example.com node2", "run hostnamectl set-hostname node1.example.com; or, for a new cluster, write node1 here, in haresources and in drbd.conf on all nodes"},
 		{"node3", "alpha beta", "add node node3"},
 		{"serv-a", "srv-a serv-b", "add node serv-a, or correct"},
 	} {

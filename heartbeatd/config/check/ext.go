@@ -125,7 +125,10 @@ func (k *checker) quorum() {
 
 func (k *checker) witnessHost(state WitnessState) {
 	q := &k.c.Ext.Quorum
-	if !state.Answers {
+	if !state.Answers && q.Port != config.WitnessPort {
+		k.warn(q.WitnessPos, fmt.Sprintf("witness: %q does not answer on UDP port %d", q.Witness, q.Port),
+			fmt.Sprintf(`start its container, or run "./heartbeatd --witness --dir=. %d" in its directory; if the key is lost, run "hb witness %s"`, q.Port, q.WitnessAddr()))
+	} else if !state.Answers {
 		k.warn(q.WitnessPos, fmt.Sprintf("witness: %q does not answer (no heartbeatd --witness on port %d?)", q.Witness, q.Port),
 			"start the witness on that host, with the output of hb_keygen --witness in /etc/ha.d/witness/"+k.c.HA.Cluster+"/authkeys")
 	}

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -39,6 +40,13 @@ func NoAccess(node string) Problem {
 // NotRunning is the cause on a node whose daemon has not been started, or has ended.
 func NotRunning(node string) Problem {
 	return absent("daemon_not_running", node, "heartbeat is not running on "+node)
+}
+
+// UnknownHost is the cause on a host whose name is not in ha.cf. former is its name there, or "" if that is not known.
+func UnknownHost(host, former string) Problem {
+	return absent("host_name_unknown", host, "heartbeat cannot start, because the host name "+host+" is not a node in ha.cf",
+		Step{Text: "Give the host its name in ha.cf again", Command: "hostnamectl set-hostname " + cmp.Or(former, "NAME")},
+		Step{Text: "heartbeat then starts, unless it was stopped. In that case, run", Command: startCommand})
 }
 
 // NoAnswer is the cause on a node whose daemon exists, but gives no current View.

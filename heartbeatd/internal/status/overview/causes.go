@@ -163,6 +163,9 @@ func (f *facts) describe(p cluster.Problem) string {
 	text := cmp.Or(p.Fact+p.Output, p.Text)
 	switch p.Kind {
 	case cluster.KindNodeDead:
+		if f.isDeaf(f.node(p.Subject)) {
+			return p.Subject + " is running and its packets arrive, but it does not receive those of " + f.Node
+		}
 		return describeLoss(f.node(p.Subject), text)
 	case "node_starting":
 		if f.node(p.Subject).LastMS < 0 && p.Subject != f.Node {

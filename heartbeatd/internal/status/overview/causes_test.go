@@ -52,3 +52,12 @@ func TestRiskNamesTheStandbyWithTheOnlyDisk(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestANodeWhosePacketsArriveIsNotCalledDead(t *testing.T) {
+	v := samples.Blocked()
+	v.DeadtimeMS, v.Nodes[0].Links[0].Status = 3000, "up"
+	p := Of(v).Problems[0]
+	if next := fmt.Sprint(p.Next); !strings.Contains(p.Text, "serv-a is running") || strings.Contains(next, "--off") || !strings.Contains(next, "firewall") {
+		t.Errorf("the cause is %q, and the advice is %s", p.Text, next)
+	}
+}

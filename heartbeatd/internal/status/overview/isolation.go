@@ -47,3 +47,17 @@ func (f *facts) nextWhenIsolated() []Step {
 		{Text: `If the peer is down too, follow "A node cannot be fenced" in the runbook`},
 	}
 }
+
+// isDeaf reports whether a peer counts as dead only because it does not hear this node. The link of a peer that has
+// really died is down within deadtime.
+func (f *facts) isDeaf(n cluster.NodeView) bool {
+	return n.Status == "dead" && !n.Left && !n.Reset && n.LastMS > 2*f.DeadtimeMS &&
+		slices.ContainsFunc(n.Links, func(l cluster.LinkView) bool { return l.Status == "up" })
+}
+
+func (f *facts) nextWhenDeaf(peer string) []Step {
+	return []Step{
+		{Text: "Check the firewall of " + peer + " for incoming packets, and that of " + f.Node + " for outgoing ones"},
+		{Text: "Force nothing, because " + peer + " may be serving. See the status there", Command: "hb status", Node: peer},
+	}
+}

@@ -99,6 +99,9 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 	}
 	switch p.Kind {
 	case cluster.KindNodeDead:
+		if f.isDeaf(f.node(p.Subject)) {
+			return f.nextWhenDeaf(p.Subject)
+		}
 		return f.nextAfterLoss(f.node(p.Subject), effects, usual)
 	case cluster.KindMirrorDiskFailed:
 		return f.nextForDisk(f.mirror(p.Subject), usual)

@@ -82,6 +82,11 @@ This kind and the next four say why the local daemon gives no status.`,
 		Manual: "heartbeat is not running.",
 	},
 	{
+		Kind: "host_name_unknown", Severity: Critical, Traits: OwnWords, Runbook: "heartbeat-is-not-running",
+		Next:   []Step{{Text: `If cloud-init has changed the name, first write "preserve_hostname: true" into /etc/cloud/cloud.cfg`}},
+		Manual: "heartbeat does not start, because the host's name is not a node of ha.cf.",
+	},
+	{
 		Kind: "no_control_socket", Severity: Warning, Traits: OwnWords, Runbook: "heartbeat-is-not-running",
 		Next:   []Step{{Text: "If this lasts, run", Command: "cl_status hbstatus -v", On: "{subject}"}},
 		Manual: "heartbeat is still starting, or it is the original Heartbeat.",

@@ -67,7 +67,8 @@ While a group is stopped, the summary says that the failover waits for the resul
 	},
 	{
 		Kind: "witness_unreachable", Severity: Warning, Alert: Silent, Traits: OwnWords, Runbook: "the-witness-is-down",
-		Next: []Step{{Text: "Check the witness host and the network. If you replace it, run", Command: "hb witness HOST"}},
+		Next: []Step{{Text: "Check the witness host and the network. For its port and the command that starts it, run", Command: "hb check"},
+			{Text: "If you replace it, run this, with HOST:PORT for a host without root", Command: "hb witness HOST"}},
 		Manual: `The witness does not answer.
 For a bucket, the text names the cause.`,
 	},

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/drbd"
@@ -36,6 +37,9 @@ func Cause(err error, socket, dir string) overview.Problem {
 	file := filepath.Join(dir, config.HACfName)
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 		return overview.NoCluster(node, file)
+	}
+	if c, _ := config.Load(sysenv.Files(dir), sysenv.Env(dir)); c != nil && c.HA != nil && len(c.HA.Nodes) > 0 && !slices.Contains(c.HA.Nodes, c.HA.Node) {
+		return overview.UnknownHost(node, c.HA.SameHost())
 	}
 	if pid := BootWait(os.DirFS("/proc")); pid != "" {
 		return overview.BootWait(node, pid, drbd.Disks(context.Background()))
