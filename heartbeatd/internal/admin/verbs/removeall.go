@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
@@ -62,6 +63,9 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 			return fmt.Errorf(`no group uses the DRBD resource %s, which would stop too; first delete it from the files, and run "hb apply"`, m.Name)
 		}
 		r.DRBDFiles = append(r.DRBDFiles, files.Name(c.Dir, m.Pos.File))
+		if secret, _ := drbd.Last(mirrors.Merged(m, drbd.SectionNet), "shared-secret"); config.IsSecretFile(secret.Pos.File) {
+			r.DRBDFiles = append(r.DRBDFiles, files.Name(c.Dir, secret.Pos.File))
+		}
 	}
 	if q := conf.Ext.Quorum; q.HasBucket() {
 		c.Printf("Note: the witness %s is not changed. Afterwards, delete its object, and %s on the nodes.", q.Witness, q.Bucket.Secrets)

@@ -27,8 +27,8 @@ files() {
 # configuration BOUNDARY STATE-DIRECTORY ETC
 configuration() {
 	boundary=$1
-	files private "$hadir"/authkeys* "$hadir"/*.token "$hadir"/*.cf?* "$hadir"/haresources?*
-	find "$2/changes" -type f 2>/dev/null | grep -E '/(authkeys|ha|drbd)[^/]*$|/drbd[^/]*/' | while IFS= read -r saved; do
+	files private "$hadir"/authkeys* "$hadir"/*.token "$hadir"/*.secret* "$3"/drbd.d/*.secret* "$hadir"/*.cf?* "$hadir"/haresources?*
+	find "$2/changes" -type f 2>/dev/null | grep -E '/(authkeys|ha|drbd|fence)[^/]*$|/drbd[^/]*/' | while IFS= read -r saved; do
 		part "private $saved"
 		cat "$saved"
 	done

@@ -58,7 +58,7 @@ retire_cluster() {
 	state=$1 date=$(date +%Y%m%d-%H%M%S)
 	shift
 	cd "$hadir" || exit
-	for file in "$@" haresources haext.cf authkeys ha.cf; do
+	for file in "$@" haresources haext.cf authkeys fence*.secret ha.cf; do
 		[ ! -e "$file" ] || mv "$file" "$file.$date"
 	done
 	rm -f hb_init.state hb_init.answers
