@@ -37,7 +37,8 @@ func TestNoSecretIsAnArgument(t *testing.T) {
 	traced("sh /root/init")
 	f.expect("serv-a", "grep -rE 'bmc-secret|\\b[0-9a-f]{40}\\b' /etc/ha.d /etc/drbd.conf /etc/drbd.d -l | sort | xargs stat -c '%a %n'", 0,
 		`^600 /etc/drbd.d/r0.secret\s600 /etc/ha.d/authkeys\s600 /etc/ha.d/fence-serv-a.secret\s600 /etc/ha.d/fence-serv-b.secret\s*$`)
-	traced(`hb witness witness -y; echo "backup app every=1h /bin/true" >>/etc/ha.d/haext.cf; hb apply -y; hb backup app; hb check || :`)
+	traced(`hb witness witness -y; echo "snapshot-store r0 /var/lib/drbdd/r0.snap 64M" >>/etc/drbdd.cf
+		echo "backup app every=1h /bin/true" >>/etc/ha.d/haext.cf; hb apply -y; hb backup app; hb check || :`)
 	traced(`hb rekey -y; hb report /root/report.tar.gz`)
 	// The reset ends the trace of serv-b.
 	execs := f.bash("serv-b", "cat /var/tmp/execs")
