@@ -32,7 +32,7 @@ func (p *parser) includeOptions(s Section, into func(Section) *[]Option) {
 		p.includeFailed(at, pattern, nil)
 	}
 	for _, name := range names {
-		p.within(name, p.readIncluded(at, name), func() bool {
+		p.within(join(p.dir, name), p.readIncluded(at, name), func() bool {
 			t := p.next()
 			if t.kind == tokEOF {
 				return false

@@ -108,16 +108,17 @@ func redactQuotedAssignment(arg string) string {
 // sharedSecret matches the option of drbd.conf. Comments and line breaks may stand before its value.
 var sharedSecret = regexp.MustCompile(`(shared-secret(?:\s|#[^\n]*\n)*)("(?:[^"\\\n]|\\.)*"?|[^\s;#]+)`)
 
-// secretLine is a line of a fence device's secrets. Only an ordinary name is shown, because a password may contain a =.
-var secretLine = regexp.MustCompile(`(?m)^(passw(?:or)?d=)?.+$`)
+// secretLine is a line of a file that has only secrets. Only an expected name is shown, because the name may be missing.
+var secretLine = regexp.MustCompile(`(?m)^(passw(?:or)?d=|shared-secret )?.+$`)
 
 // RedactFile returns the text of a configuration file without its secrets, line for line. name is ha.cf, haresources,
 // authkeys, haext.cf, a name that begins with drbd, or one with SecretSuffix.
 func RedactFile(name, text string) string {
+	if IsSecretFile(name) {
+		return secretLine.ReplaceAllString(text, "${1}"+redact.Mark)
+	}
 	if strings.HasPrefix(name, "drbd") {
 		text = sharedSecret.ReplaceAllString(text, `${1}"`+redact.Mark+`"`)
-	} else if IsSecretFile(name) {
-		return secretLine.ReplaceAllString(text, "${1}"+redact.Mark)
 	}
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {

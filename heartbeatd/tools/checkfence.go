@@ -128,7 +128,7 @@ func fenceFindings(ha *config.HA, devices []cluster.FenceDevice, asked bool) (fs
 			}
 			f.Text += " does not work: " + d.Reason
 		case d.State == cluster.FenceFailed:
-			f.Level, f.Remedy = config.Fail, "correct the device's line in ha.cf or repair the device; then run \"hb check --fence\" again"
+			f.Level, f.Remedy = config.Fail, "correct the device's line in ha.cf or its secrets_file, or repair the device; then run \"hb check --fence\" again"
 			f.Text += " does not work: " + d.Reason
 		case d.State == cluster.FenceUnproven && !d.At.IsZero():
 			f.Level, f.Remedy = config.Warn, "test the device while its node runs no services; then run \"hb cleanup\""

@@ -89,10 +89,12 @@ func unauthenticated(conf *drbd.Config, r *drbd.Resource) config.Findings {
 		return nil
 	}
 	text := "the resource " + r.Name + " does not authenticate its peer, so a host with the peer's address can read and overwrite the disk"
+	remedy := "set cram-hmac-alg and shared-secret on both nodes"
 	if !chosen {
 		text += "; the encryption between two drbdd protects only against passive recording"
+		remedy = `run "hb tune", or ` + remedy
 	}
-	return config.Findings{{Level: config.Info, Pos: config.Pos(r.Pos), Text: text, Remedy: `run "hb tune", or set cram-hmac-alg and shared-secret on both nodes`}}
+	return config.Findings{{Level: config.Info, Pos: config.Pos(r.Pos), Text: text, Remedy: remedy}}
 }
 
 // withDisabledFlushes mentions each line that turns flushes off on this node, once. That is right for some disks, so it is only advice.

@@ -30,7 +30,7 @@ func Changes(name, old, next string) []Change {
 
 // Statements returns the lines of a configuration file that mean something, with one space between two words.
 func Statements(name, text string) (out []string) {
-	if strings.HasPrefix(name, "drbd") {
+	if strings.HasPrefix(name, "drbd") && !config.IsSecretFile(name) {
 		return DRBDStatements(text)
 	}
 	for line := range strings.Lines(text) {

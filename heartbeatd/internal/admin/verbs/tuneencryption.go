@@ -22,7 +22,11 @@ const encryptSetting = "encrypt"
 
 // mayChoose reports whether hb tune may change a setting. The value no is the operator's.
 func (c *call) mayChoose(name, value string) bool {
-	return !slices.Contains(c.options["keep"], name) && (value != "no" || slices.Contains(c.options["reset"], name))
+	if value == "no" && !slices.Contains(c.options["reset"], name) {
+		c.Printf(`Note: your "%s no" is kept. To replace it, add --reset=%[1]s.`, name)
+		return false
+	}
+	return !slices.Contains(c.options["keep"], name)
 }
 
 // encryptHeartbeats returns the steps to encrypt require, and the files after them.
