@@ -44,6 +44,18 @@ type cluster struct {
 	disk  string // the problem of the disk that was logged last
 
 	keyring *seal.Keyring // of keys
+
+	unverified map[string]int // It counts the requests in a row that each host has not signed with keys.
+}
+
+// keepsFailing counts such a request. One alone is normal, because a node without an answer tries both kinds of keys.
+func (c *cluster) keepsFailing(host string) bool {
+	const maxHosts = 16
+	if len(c.unverified) == 0 || len(c.unverified) > maxHosts {
+		c.unverified = map[string]int{}
+	}
+	c.unverified[host]++
+	return c.unverified[host] > 2
 }
 
 const (
@@ -110,9 +122,12 @@ func (s *Server) answer(frame []byte, from string) (answer []byte, name string, 
 	}
 	frame, sealed := c.keyring.Open(frame)
 	r, nonce, err := parseAsk(frame, c.keys)
-	if err != nil {
+	if err != nil && !c.keepsFailing(from) {
+		return nil, name, errNotForUs
+	} else if err != nil {
 		return nil, name, fmt.Errorf("cluster %s: the request is not signed with the secret in %s", name, s.authkeys(name))
 	}
+	delete(c.unverified, from)
 	was, waited := c.baton.Holder, c.baton.Waiting()
 	a := c.baton.HandleFrom(time.Now(), from, r, s.run)
 	if a.Refused && a.Duplicate != "" && r.Standing != quorum.Withdrawn {
