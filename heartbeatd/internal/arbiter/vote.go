@@ -118,13 +118,14 @@ func (v Vote) request() Decision[VoteVerdict] {
 // nodes declare each other dead up to one keepalive apart.
 func (v Vote) turn() time.Time {
 	after := func(keepalives time.Duration) time.Time { return v.DeadAt.Add(keepalives * v.Keepalive) }
+	yielded := after(4).Add(v.PeerLag)
 	switch last := v.StopAt.Add(-time.Second); {
 	case v.Active && !v.CutOff:
 		return v.DeadAt
-	case v.Active && !v.Pauses && !v.StopAt.IsZero() && last.Before(after(4)):
+	case v.Active && !v.Pauses && !v.StopAt.IsZero() && last.Before(yielded):
 		return last
 	case v.Active:
-		return after(4)
+		return yielded
 	case v.CutOff:
 		return later(after(6).Add(v.PeerLag), v.BackAt.Add(v.Deadtime))
 	}
