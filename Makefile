@@ -59,7 +59,7 @@ LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 	'interop interop-config | e2e-drbd' 'e2e-heartbeat | unit-tools' 'guides databases changes | life' \
 	'upgrade recipe-postgresql | units recipe-runbook' \
 	'availability-sample availability-bucket | recipe-backup recipe-bucket recipe-web' \
-	browser e2e-busy race campaign-sample vm-sample kernel-alone kernel-peer
+	arguments browser e2e-busy race campaign-sample vm-sample kernel-alone kernel-peer
 
 # Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
 # cache: it does not know of the programs that tests build and start.
@@ -96,7 +96,7 @@ demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-scrub databases: SETS = drbd databases
 bench-drbd: SETS = bench
-availability recording campaign bench-rivals bench-drill overload soak-cluster life changes harmless vm playground next: SETS = machines
+availability recording campaign bench-rivals bench-drill overload soak-cluster life arguments changes harmless vm playground next: SETS = machines
 hosts: SETS = hosts
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
@@ -248,7 +248,11 @@ pair:
 
 # units: the packages, and services of the distribution, on machines that a systemd of their own boots.
 units:
-	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits|TestServices$$|TestMonitoredServices$$|TestPostgresCheck$$|TestMachines$$|TestFenceDrill$$|TestNoSecretIsAnArgument$$|TestStandbyDrills$$|TestJobsOnXFS$$|TestJobStates$$|TestRemedies$$' ./tests/install
+	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits|TestServices$$|TestMonitoredServices$$|TestPostgresCheck$$|TestMachines$$|TestFenceDrill$$|TestStandbyDrills$$|TestJobsOnXFS$$|TestJobStates$$|TestRemedies$$' ./tests/install
+
+# arguments: strace follows every program that a cluster starts. That loads the CPUs, so the stage runs alone.
+arguments:
+	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -timeout 20m -v -run '^TestNoSecretIsAnArgument$$' ./tests/install
 
 # life: a cluster from one server to two and back, with the verbs of hb. KILL=yes kills each verb in each step and repeats it.
 # UPDATE=yes rewrites the golden files of the plans and their results.
