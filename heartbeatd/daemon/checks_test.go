@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/monitors"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/internal/sickfs"
 	"example.org/classicha.git/internal/testkit"
 )
 
@@ -185,15 +185,9 @@ func TestEndOfProcessIsNews(t *testing.T) {
 
 // A pid file on a disk that hangs is a check without an answer: the core hears of it, and asks again.
 func TestPIDFileThatHangs(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "pid")
-	if err := syscall.Mkfifo(file, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	disk, err := os.OpenFile(file, os.O_RDWR, 0) // as long as it is open, a reader waits
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = disk.Close() }()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "pid")
+	defer sickfs.Hung(t, dir)()
 	w := newWorker(t)
 	rule := monitor.DefaultRule()
 	rule.Timeout = 200 * time.Millisecond

@@ -136,7 +136,7 @@ func TestPropagateTrouble(t *testing.T) {
 	testkit.NeedSystem(t) // The check on the other node looks for the scripts IPaddr and apache2.
 	etc := aPair(t)
 	same := "serv-b  ha.cf, haresources, authkeys agree\n"
-	propagate(t, etc, 1, "ha_propagate: locked: the ssh login failed; append this node's public key (ssh-keygen creates one) to ~/.ssh/authorized_keys of root@locked, from its console or from a host that can log in there\n"+
+	propagate(t, etc, 1, "ha_propagate: locked: the ssh login failed; append this node's public key (ssh-keygen creates one) to ~/.ssh/authorized_keys of root@locked, from its console or from a host that can log in there; if it is there, check that its from= has this node's address\n"+
 		"ha_propagate: off: ssh cannot connect (ssh: connect to host off port 22: No route to host); check that the node is up and that sshd is running on it\n"+
 		"ha_propagate: new: its ssh host key is unknown or has changed; check the key with: ssh root@new\n"+
 		"ha_propagate: nameless: the host name cannot be resolved; add it to /etc/hosts or DNS\n"+same, "-y", "locked", "off", "new", "nameless", "serv-b")

@@ -118,3 +118,18 @@ func (f *FS) Fail() {
 	f.run("mount", "-o", "remount,errors=remount-ro", f.Dir)
 	f.run("sh", "-c", `device=$(findmnt -n -o SOURCE --mountpoint "$1") && echo test >"/sys/fs/ext4/${device#/dev/}/trigger_fs_error"`, "sh", f.Dir)
 }
+
+// Hung mounts a file system that never answers. Each access waits until release is called.
+func Hung(t testing.TB, dir string) (release func()) {
+	t.Helper()
+	f := prepare(t, dir)
+	server, err := os.OpenFile("/dev/fuse", os.O_RDWR, 0)
+	if err == nil {
+		err = syscall.Mount("hung", dir, "fuse", 0, fmt.Sprintf("fd=%d,rootmode=40000,user_id=0,group_id=0", server.Fd()))
+	}
+	if err != nil {
+		t.Fatalf("FUSE cannot be mounted: %v", err)
+	}
+	t.Cleanup(f.unmount)
+	return func() { _ = server.Close() }
+}

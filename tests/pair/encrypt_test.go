@@ -22,6 +22,11 @@ func TestEncryptionUnderLoad(t *testing.T) {
 	active, standby := c.active()
 	nodes, since := []*rig.Node{standby, active}, time.Now()
 	stop := c.verifyFile(active)
+	for _, n := range nodes {
+		c.Must(n.SetConf(strings.Replace(drbdConf, "net {", "net { tls no;", 1)))
+		n.Do("drbdadm", "adjust", "r0")
+		c.Must(active.WaitStatus(limit, "Connected UpToDate/UpToDate"))
+	}
 	c.expectReadable(active, true)
 	encrypted := func() {
 		for _, n := range nodes {

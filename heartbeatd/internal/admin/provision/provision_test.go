@@ -61,7 +61,7 @@ func TestFailuresOfTheEarlyCheck(t *testing.T) {
 	for text, parts := range map[string][]string{
 		"/dev/sdb has no DRBD metadata on b":       nil,
 		"there is no interface eth7":               {"b: ", "eth7", "-> repair it"},
-		"fence device fence_ipmilan does not work": {"password", "cipher", "corrected --fence", "/etc/ha.d/ha.cf on a", "hb init --apply"},
+		"fence device fence_ipmilan does not work": {"password", "cipher", "corrected --fence", "/etc/ha.d/ha.cf, or its secrets_file, on a", "hb init --apply"},
 	} {
 		onPair(t, func(ctx context.Context, w *hosttest.World, c *Cluster) error {
 			w.Nodes["b"].CheckFails = []host.Finding{{Level: "FAIL", Text: text, Remedy: "repair it"}}
