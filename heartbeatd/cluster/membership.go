@@ -125,7 +125,7 @@ func (n *Node) declareDead(p *roster.Peer) {
 func (n *Node) becomeDead(p *roster.Peer) {
 	n.log.Warnf("node %s: is dead", p.Name)
 	n.log.Infof("%s", n.lastHeard(p))
-	p.DeclareDead(n.clientnet.LostWith(p))
+	p.DeclareDead(n.clientnet.LostWith(p, n.votes.Of(p).Confirmed))
 	for i := range p.Links {
 		if p.Links[i].Up {
 			n.links.Down(p, &p.Links[i])

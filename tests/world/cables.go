@@ -11,6 +11,8 @@ type cables struct {
 	management [2]int // from a machine to the BMCs and the witness
 	bmc        [2]int
 	witness    int
+	carrier    [2]int // The cut of eth leaves its carrier up.
+	balancer   int
 	trunk      int // Without it, eth still connects each machine to the clients.
 
 	// These parts are no cables, but fail and are repaired in the same way.
@@ -74,5 +76,5 @@ func (w *World) wire() {
 
 // reachable: a client can talk to a machine.
 func (w *World) reachable(m *machine) bool {
-	return m.power && w.cables.ethIn[m.i] == 0 && w.cables.ethOut[m.i] == 0
+	return m.power && w.cables.ethIn[m.i] == 0 && w.cables.ethOut[m.i] == 0 && w.cables.balancer == 0
 }

@@ -55,6 +55,10 @@ var faults = map[string]func(w *World, m *machine, f Fault){
 	"cut eth": func(w *World, m *machine, f Fault) {
 		w.cut(f.For, f.String(), &w.cables.ethIn[m.i], &w.cables.ethOut[m.i])
 	},
+	"drop eth": func(w *World, m *machine, f Fault) {
+		w.cut(f.For, f.String(), &w.cables.ethIn[m.i], &w.cables.ethOut[m.i], &w.cables.carrier[m.i])
+	},
+	"stop balancer":      func(w *World, _ *machine, f Fault) { w.cut(f.For, f.String(), &w.cables.balancer) },
 	"cut eth in":         func(w *World, m *machine, f Fault) { w.cut(f.For, f.String(), &w.cables.ethIn[m.i]) },
 	"cut eth out":        func(w *World, m *machine, f Fault) { w.cut(f.For, f.String(), &w.cables.ethOut[m.i]) },
 	"cut serial":         func(w *World, m *machine, f Fault) { w.cut(f.For, f.String(), w.both(&w.cables.serial)...) },

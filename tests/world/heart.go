@@ -141,6 +141,9 @@ func (h *heart) begin(saved cluster.Saved) {
 	h.event(tick)
 	h.readMirrors()
 	h.readCarriers()
+	if w.c.Setup == Rented {
+		h.soon(h.probeBalancer)
+	}
 	h.reportFenceTime()
 	h.restorePower()
 }

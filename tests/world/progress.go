@@ -65,13 +65,17 @@ func DrawSetup(setup string, seed uint64) Config {
 	c.Serial, c.PerGroup, c.Groups = r.Chance(0.5), r.Chance(0.7), 1+r.Intn(4)/3
 	c.StonithFail, c.StonithLate, c.Loss = 0.3*float64(r.Intn(3)/2), 0.3*float64(r.Intn(3)/2), 0.05*float64(r.Intn(4)/3)
 	c.Think, c.BMCTime, c.Direct = second/2, 3*second/2, r.Chance(0.3)
-	c.drawLongFaults(r, []string{
+	kinds := []string{
 		"break", "unplug", "unplug", "power off", "pause", "hang drbdd", "kill drbdd", "kill heartbeatd", "stop heartbeatd", "standby", "fail state disk",
 		"cut replication", "cut replication", "cut data", "cut everything", "cut everything", "cut heartbeat", "cut management", "cut bmc", "cut witness", "isolate", "cut switch",
 		"fail disk", "hang disk", "fail controller", "hang controller", "hang state disk", "rack", "reboot witness", "slow bmcs",
 		"oom", "crash daemons", "fail service", "hang service", "cut eth", "partition", "maintenance", "maintenance",
 		"pause vm", "pause vm", "suspend vm", "suspend vm", "pause witness",
-	})
+	}
+	if setup == Rented {
+		kinds = append(kinds, "drop eth", "drop eth", "drop eth", "cut eth in", "cut eth out", "stop balancer", "stop balancer")
+	}
+	c.drawLongFaults(r, kinds)
 	return c
 }
 

@@ -25,6 +25,9 @@ var Setups = []string{"F", "W", "FW", "B", "F-fast", "W-fast", "FW-fast", "B-slo
 // Plain is the cluster of hb init without fence devices and a witness. Its failover needs the operator, so X2 does not apply.
 const Plain = "P"
 
+// Rented is W with a single private network and a load balancer. The virtual IP stands for the balancer's choice of a node.
+const Rented = "W-rented"
+
 // settings is what hb init writes for PostgreSQL on two nodes, as the daemons read it.
 type settings struct {
 	core cluster.Config
@@ -38,7 +41,7 @@ type settings struct {
 
 var settingsOfInit = sync.OnceValue(func() map[string]*settings {
 	all := map[string]*settings{}
-	for _, name := range append(Setups, Plain) {
+	for _, name := range append(Setups, Plain, Rented) {
 		all[name] = readSettings(filesOfInit(name))
 	}
 	return all
@@ -46,7 +49,11 @@ var settingsOfInit = sync.OnceValue(func() map[string]*settings {
 
 func filesOfInit(name string) map[string]config.File {
 	a := &setup.Answers{Links: []string{eth, direct, "eth2"}, NoEncrypt: true, Pausable: true, Keys: []byte("auth 1\n1 sha1 0123456789abcdef0123456789abcdef\n")}
-	err := errors.Join(a.AddNode("serv-a=192.0.2.11"), a.AddNode("serv-b=192.0.2.12"), a.SetAddress("192.0.2.10/24"), a.SetGateway("192.0.2.1"),
+	gateway := "192.0.2.1"
+	if name == Rented {
+		a.Links, gateway = []string{eth}, "none"
+	}
+	err := errors.Join(a.AddNode("serv-a=192.0.2.11"), a.AddNode("serv-b=192.0.2.12"), a.SetAddress("192.0.2.10/24"), a.SetGateway(gateway),
 		a.AddService("postgresql"), a.SetDisk("/dev/sdb:/var/lib/postgresql"))
 	if strings.Contains(name, "F") {
 		err = errors.Join(err, a.AddDevice("serv-a=fence_ipmilan:ip=192.0.2.21"), a.AddDevice("serv-b=fence_ipmilan:ip=192.0.2.22"))

@@ -22,11 +22,11 @@ type watches struct {
 func (h *heart) readCarriers() {
 	w := h.m.w
 	var now cluster.Carriers
-	if k := &w.cables; k.ethIn[h.m.i] > 0 && k.ethOut[h.m.i] > 0 {
+	if k := &w.cables; min(k.ethIn[h.m.i], k.ethOut[h.m.i]) > k.carrier[h.m.i] {
 		now.Links = []string{eth}
 		for g := range w.pairs {
 			now.Lost = append(now.Lost, cluster.LostCarrier{Group: g, Resource: 2, Interface: eth})
-			if k.repl[0] > 0 && k.repl[1] > 0 {
+			if k.repl[0] > 0 && k.repl[1] > 0 || w.c.Setup == Rented {
 				now.Replication = append(now.Replication, g)
 			}
 		}
@@ -35,6 +35,14 @@ func (h *heart) readCarriers() {
 		h.carriers = &now
 		h.event(now)
 	}
+}
+
+// probeBalancer reports the contact with the load balancer once in each keepalive.
+func (h *heart) probeBalancer() {
+	if h.m.w.reachable(h.m) {
+		h.event(cluster.BalancerReached{})
+	}
+	h.after(h.m.w.base.Keepalive, h.probeBalancer)
 }
 
 func (h *heart) lookClosely() {

@@ -92,6 +92,9 @@ func (w *World) play(story func()) (st Stats, err error) {
 }
 
 func newWorld(c Config, out io.Writer) *World {
+	if c.Setup == Rented {
+		c.Serial, c.Direct, c.Shared = false, false, true
+	}
 	w := &World{World: sim.NewWorld(c.Seed), c: c, init: settingsOfInit()[c.Setup], out: out, wrong: map[[2]int]time.Duration{}}
 	w.stats.Exceptions = sim.Tally{}
 	w.keys = &message.Keys{Current: 1, ByNum: map[int]message.Key{1: {Method: message.CRC}}}

@@ -84,7 +84,7 @@ func (ev *Voter) LastCall() time.Time {
 		return time.Time{}
 	}
 	wait := model.StartupMargin
-	if ev.cfg.PauseWithoutQuorum && ev.storage.HasPrimary() && !ev.clientnet.LostWith(ev.roster.Other()) && !ev.storage.LacksData() {
+	if ev.cfg.PauseWithoutQuorum && ev.storage.HasPrimary() && !ev.clientnet.LostWith(ev.roster.Other(), ev.votes.Of(ev.roster.Other()).Confirmed) && !ev.storage.LacksData() {
 		wait = min(wait, ev.cfg.Keepalive) // A standby that has just started is declared dead late, and would otherwise ask first.
 	}
 	return ev.votes.LastConfirmed().Add(ev.cfg.Deadtime + wait)

@@ -92,7 +92,7 @@ func (f *Controller) reportRace(m *message.Message) {
 // fault late, and makes up for that by fencing without a delay. The last status before this node mutes itself concedes too.
 func (f *Controller) concedes(p *roster.Peer) bool {
 	late := (p.Alive() || p.Fencing.ConcededAt.After(p.HeardAt)) && f.clock.Due(arbiter.ProbeTime(p.HeardAt, f.cfg.Keepalive, f.cfg.Deadtime))
-	return late && f.storage.Copies != nil && f.cfg.FenceDelay > 0 && f.groups.RunsSomething() && f.clientnet.LostWith(p)
+	return late && f.storage.Copies != nil && f.cfg.FenceDelay > 0 && f.groups.RunsSomething() && f.clientnet.LostWith(p, f.votes.Of(p).Confirmed)
 }
 
 // receiveRace reads fencing.Field. The lease changes only here, so a measurement cannot end it during a failover.

@@ -59,13 +59,18 @@ func (cn *Network) RecentPing() time.Time {
 }
 
 // LostWith reports whether one of two nodes has lost its clients together with its peer. An older loss does not
-// count: the peer would have taken over if it were better off.
-func (cn *Network) LostWith(p *roster.Peer) bool {
+// count: the peer would have taken over if it were better off. The peer has confirmed a heartbeat of the given time, if any.
+// Its own statuses may still arrive while this node's packets are dropped.
+func (cn *Network) LostWith(p *roster.Peer, confirmed time.Time) bool {
 	lost := cn.LostAt(cn.RecentPing())
 	if cn.balancer.Before(cn.RecentPing()) { // A silent balancer may just be switched off, so it only breaks this tie.
 		lost = model.Later(lost, cn.balancer)
 	}
-	return len(cn.roster.Nodes) == 2 && !p.LastStatus.IsZero() && lost.After(p.LastStatus.Add(-cn.cfg.Deadtime))
+	contact := p.LastStatus
+	if heard := confirmed.Add(2 * cn.cfg.Keepalive); !confirmed.IsZero() && heard.Before(contact) {
+		contact = heard
+	}
+	return len(cn.roster.Nodes) == 2 && !contact.IsZero() && lost.After(contact.Add(-cn.cfg.Deadtime))
 }
 
 // BalancerReached takes the event of that name.

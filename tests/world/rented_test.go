@@ -1,0 +1,33 @@
+package world_test
+
+import (
+	"testing"
+	"time"
+
+	"example.org/classicha.git/tests/world"
+)
+
+func TestRentedWorld(t *testing.T) {
+	runLong(t, func(seed uint64) world.Config { return world.DrawSetup(world.Rented, seed) })
+}
+
+func TestRentedServersFollowTheirClients(t *testing.T) {
+	for _, fault := range []string{"cut eth", "drop eth", "cut eth in", "cut eth out", "isolate", "break", "pause vm"} {
+		for node, limit := range map[string]time.Duration{active: 20 * time.Second, standby: 10 * time.Second} {
+			t.Run(fault+"/"+node, func(t *testing.T) {
+				t.Parallel()
+				survive(t, world.Rented, world.Progress{From: faultAt, Outage: limit}, world.Fault{At: faultAt, Do: fault, On: node, For: time.Minute})
+			})
+		}
+	}
+}
+
+func TestALostBalancerOrWitnessMovesNothing(t *testing.T) {
+	for _, fault := range []string{"stop balancer", "cut witness", "partition"} {
+		stats := survive(t, world.Rented, world.Progress{From: faultAt + time.Minute, Outage: 5 * time.Second},
+			world.Fault{At: faultAt, Do: fault, For: time.Minute}, world.Fault{At: faultAt + 50*time.Second, Do: "group 0 runs on", On: active})
+		if stats.PowerCuts > 0 {
+			t.Errorf("%s has reset a node", fault)
+		}
+	}
+}
