@@ -28,6 +28,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/proofs"
 	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
+	"example.org/classicha.git/heartbeatd/daemon/internal/statusport"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statusview"
 	"example.org/classicha.git/heartbeatd/daemon/internal/tiebreaker"
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
@@ -66,12 +67,12 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		InPlace: o.restart, Previous: o.handover.incarnation(), Files: d.files, Log: log,
 	})
 	d.links = links.New(links.Deps{
-		Conf: d.conf, InPlace: o.restart, Loop: d.loop, Log: log, NewMedium: media.New, ReportKeys: d.inUse.keys.Load, View: d.status.Load,
+		Conf: d.conf, InPlace: o.restart, Loop: d.loop, Log: log, Loss: &d.loss, NewMedium: media.New, ReportKeys: d.inUse.keys.Load, View: d.status.Load,
 		Encrypts: func() bool { return d.node.Encrypts() },
 	})
 	d.tiebreaker = tiebreaker.New(tiebreaker.Deps{
 		Conf: d.conf, StateDir: p.State, VoteFile: p.mind(), SettingsFile: p.lines(), ConfirmedFile: p.confirmed(),
-		InPlace: o.restart, Loop: d.loop, Files: d.files, Log: log,
+		InPlace: o.restart, Loop: d.loop, Files: d.files, Log: log, Loss: &d.loss,
 	})
 	d.watchdog = guard.NewWatchdog(guard.Deps{
 		Conf: d.conf, StateDir: p.State, RunDir: p.Run, Loop: d.loop, Files: d.files, Log: log, Quorum: d.tiebreaker.Settings, Changed: d.status.Invalidate,
@@ -97,6 +98,10 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		Conf: d.conf, Groups: d.groups, RunDir: p.Run, Loop: d.loop, Log: log, Exec: d.launcher.Program, Clean: d.cleanOutput, Step: d.step, LogEvent: d.logCore,
 		Serving: func(group int) cluster.Serving { return d.node.Serving(group) },
 	})
+	d.port = statusport.New(statusport.Deps{
+		Conf: d.conf, Groups: d.groups, StandInSocket: p.standIn(), Loop: d.loop, Log: log, Loss: &d.loss, Mirrors: d.inUse.mirrors,
+		View: func() cluster.View { return d.askView(d.loop.Context()) }, PathChanged: func() { d.resources.Addresses.Again(nil) },
+	}, o.handover.checkers())
 
 	d.registerOwnCleanup()
 	policy, err := emergency.Choose(extOf(l.Config).Emergency)
@@ -208,15 +213,12 @@ func (d *Daemon) newHostWatcher() *hostwatch.Watcher {
 func (d *Daemon) newAddressWatch(runner *resource.Runner) *addresses.Watch {
 	o := addresses.Options{
 		Node: d.conf.HA.Node, Groups: d.groups, Announcements: d.conf.Announcements, RunsEverywhere: d.conf.RunsEverywhere, Unmanaged: d.opt.noManage,
-		Runner: runner, SetLocal: d.links.SetLocal, Post: d.loop.Post, Spawn: d.loop.Go, Warnf: d.log.Warnf,
+		AtNode: d.conf.AtNode, OwnAddress: d.port.ClientAddress, Runner: runner, SetLocal: d.links.SetLocal, Post: d.loop.Post, Spawn: d.loop.Go, Warnf: d.log.Warnf,
 		Serves: func(g int) bool {
 			v := d.status.Load()
 			return v != nil && !v.Maintenance && v.Groups[g].Owner == v.Node && v.Groups[g].State == cluster.GroupRunning.String()
 		},
 		Mirrors: func() config.Mirrors { return sysenv.Mirrors(d.paths.Conf) },
-	}
-	if extOf(d.conf).Metrics != "" {
-		o.AtNode, o.OwnAddress = d.conf.AtNode, statusAddress(d.conf)
 	}
 	for _, way := range ways(d.conf.HA) {
 		if way.Kind != "serial" && !slices.Contains(o.Links, way.Link) {

@@ -21,9 +21,11 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/mirrors"
 	"example.org/classicha.git/heartbeatd/daemon/internal/monitors"
+	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
 	"example.org/classicha.git/heartbeatd/daemon/internal/proofs"
 	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
+	"example.org/classicha.git/heartbeatd/daemon/internal/statusport"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statusview"
 	"example.org/classicha.git/heartbeatd/daemon/internal/tiebreaker"
 	"example.org/classicha.git/heartbeatd/daemon/notify"
@@ -62,6 +64,8 @@ type Daemon struct {
 	backups       *backups.Scheduler
 	proofs        *proofs.Prober
 	announcements *announcements.Set
+	port          *statusport.Port
+	loss          packetloss.Meter
 
 	// The start makes these.
 	record    *record.Keeper

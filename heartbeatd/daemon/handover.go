@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/daemon/alert"
 	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
+	"example.org/classicha.git/heartbeatd/daemon/internal/statusport"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -37,6 +38,15 @@ type handover struct {
 	Abandoned  []resource.HungCall
 	Outages    health.Outages
 	Watchdogs  []string // These devices are still armed.
+	Checkers   []statusport.Checker
+}
+
+// checkers returns nil if there is no handover.
+func (h *handover) checkers() []statusport.Checker {
+	if h == nil {
+		return nil
+	}
+	return h.Checkers
 }
 
 // incarnation returns nil if there is no handover.

@@ -1,18 +1,18 @@
 package daemon
 
 import (
+	"context"
 	"io"
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
-	"testing/synctest"
-	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/internal/metrics/metricstest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // TestMetricsPage: a node serves its numbers; one whose address is taken says so and does its work.
@@ -55,14 +55,7 @@ func TestMetricsPage(t *testing.T) {
 		return page("ha_cluster_pacemaker_nodes", "node", "node2", "status", "online") == 1 &&
 			page("ha_cluster_pacemaker_resources", "group", "Rsc::b", "node", "node2", "status", "active") == 1
 	})
-	active := func(group string) int {
-		r, err := client.Get("http://" + address + "/active/" + group)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_ = r.Body.Close()
-		return r.StatusCode
-	}
+	active := func(group string) int { return activeCode(t, address, group) }
 	if own, other, unknown := active("Rsc::a"), active("Rsc::b"), active("x/y"); own != 200 || other != 503 || unknown != 503 {
 		t.Errorf("/active answers %d for the node's own group, %d for the peer's, and %d for an unknown one", own, other, unknown)
 	}
@@ -87,19 +80,70 @@ func TestMetricsPage(t *testing.T) {
 	}
 }
 
-func TestAnAnswerIsNeverOlderThanItsRequest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		asked := time.Duration(0)
-		views := nextView{ask: func() cluster.View { asked++; return cluster.View{Now: time.Now()} }}
-		start := time.Now()
-		for range 100 {
-			if arrived := time.Now(); views.get().Now.Before(arrived) {
-				t.Fatal("the View is older than the request")
+// activeCode returns the status code of /active/GROUP, or 0 if there is no answer.
+func activeCode(t *testing.T, address, group string) int {
+	req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/active/"+group, nil)
+	r, err := (&http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
+	if err != nil {
+		return 0
+	}
+	_ = r.Body.Close()
+	return r.StatusCode
+}
+
+func TestTheBalancerIsAnsweredWhileHeartbeatIsStoppedInMaintenance(t *testing.T) {
+	t.Parallel()
+	testkit.NeedRoot(t)
+	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	address, hub := taken.Addr().String(), mediatest.NewHub(1)
+	a, b := newTestNode(t, hub, "node1"), newTestNode(t, hub, "node2")
+	early := newTestNode(t, mediatest.NewHub(2), "node1")
+	for _, n := range []*testNode{a, early} {
+		n.write("haext.cf", "metrics "+address+"\nreachable_at_node Rsc::a\n", 0o644)
+	}
+	early.boot(options{})
+	early.until("the failed bind is a problem", func() bool { return early.hasTrouble("status_port_closed") })
+	early.halt()
+	_ = taken.Close()
+	b.write("haext.cf", "reachable_at_node Rsc::a\n", 0o644)
+	a.boot(options{})
+	b.boot(options{})
+	a.settled()
+	b.settled()
+	answers := func(code int) func() bool { return func() bool { return activeCode(t, address, "Rsc::a") == code } }
+	a.until("the daemon answers", answers(http.StatusOK))
+	a.maintain(true, "")
+	throughout := func(what string, change func()) {
+		ctx, end := context.WithCancel(t.Context())
+		var checks sync.WaitGroup
+		checks.Go(func() {
+			for ctx.Err() == nil {
+				if code := activeCode(t, address, "Rsc::a"); code != http.StatusOK {
+					t.Errorf("a check got %d during %s", code, what)
+					return
+				}
 			}
-			time.Sleep(time.Millisecond)
-		}
-		if asked > time.Since(start)/viewEvery+1 {
-			t.Errorf("the loop was asked %d times in %v", asked, time.Since(start))
-		}
+		})
+		defer checks.Wait()
+		defer end()
+		change()
+	}
+	throughout("the stop", a.leave)
+	if code := activeCode(t, address, "Rsc::b"); code != http.StatusServiceUnavailable {
+		t.Errorf("the peer's group gets %d", code)
+	}
+	a.set("up-a2", false)
+	a.until("the stopped service is noticed", answers(http.StatusServiceUnavailable))
+	a.set("up-a2", true)
+	a.until("the started service is noticed", answers(http.StatusOK))
+	throughout("the start", func() {
+		a.boot(options{})
+		a.settled()
 	})
+	if a.halt(); !answers(0)() {
+		t.Error("the stand-in has outlived the start of a daemon")
+	}
 }

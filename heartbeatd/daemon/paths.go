@@ -41,6 +41,7 @@ func (p Paths) confirmed() string     { return filepath.Join(p.Run, "confirmed")
 func (p Paths) rsctmp() string        { return filepath.Join(p.Run, "rsctmp") }
 func (p Paths) register() string      { return filepath.Join(p.Run, "register") }
 func (p Paths) control() string       { return filepath.Join(p.Run, "ctl") }
+func (p Paths) standIn() string       { return filepath.Join(p.Run, "status-port") }
 func (p Paths) outdater() string      { return filepath.Join(p.Run, "dopd", "outdater") }
 func (p Paths) testing() string       { return filepath.Join(p.Conf, "OnlyForTesting") }
 func (p Paths) peers() string         { return filepath.Join(p.State, "hb_peers") }

@@ -83,7 +83,7 @@ func (d *Daemon) handover(held state.Held, sameProgram bool) *handover {
 	if d.watchdog != nil {
 		h.Watchdogs = d.watchdog.Device().HandedOver()
 	}
-	h.Alerts = d.alerts.Unsent()
+	h.Alerts, h.Checkers = d.alerts.Unsent(), d.port.Checkers()
 	if h.Config = d.inUse.source.Load(); !sameProgram {
 		h.Config = &configSource{Hostname: h.Config.Hostname}
 	}

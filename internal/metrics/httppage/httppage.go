@@ -3,6 +3,7 @@ package httppage
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log"
 	"net"
@@ -11,11 +12,16 @@ import (
 	"path"
 	"strconv"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/pires/go-proxyproto"
 
 	"example.org/classicha.git/internal/metrics/page"
 )
+
+// drainLimit is how long the open connections get when the server ends.
+const drainLimit = 200 * time.Millisecond
 
 // Serve is a Server for page.Page.
 func Serve(ctx context.Context, l net.Listener, p *page.Page) error {
@@ -27,7 +33,16 @@ func Serve(ctx context.Context, l net.Listener, p *page.Page) error {
 		ErrorLog:       log.New(io.Discard, "", 0), // clients must not be able to fill the log
 	}
 	s.SetKeepAlivesEnabled(false)
-	defer func() { _ = s.Close() }()
+	var open atomic.Int64
+	s.ConnState = func(_ net.Conn, state http.ConnState) {
+		open.Add(map[http.ConnState]int64{http.StateNew: 1, http.StateClosed: -1}[state])
+	}
+	defer func() { // Shutdown would drop a check that has been accepted, but not yet read.
+		for end := time.Now().Add(drainLimit); open.Load() > 0 && time.Now().Before(end); {
+			time.Sleep(time.Millisecond)
+		}
+		_ = s.Close()
+	}()
 	// A load balancer may begin its checks with a header of the PROXY protocol, which is skipped.
 	ignore := func(proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) { return proxyproto.IGNORE, nil }
 	return s.Serve(&proxyproto.Listener{Listener: l, ConnPolicy: ignore, ReadHeaderTimeout: page.Timeout})
@@ -40,7 +55,8 @@ func answer(ctx context.Context, w http.ResponseWriter, r *http.Request, p *page
 	switch group, isCheck := strings.CutPrefix(name+"/", "/active/"); {
 	case isCheck && p.Active != nil:
 		from, _ := netip.ParseAddrPort(r.RemoteAddr)
-		word, yes := p.Active(strings.TrimSuffix(group, "/"), from.Addr().Unmap())
+		to, _ := netip.ParseAddrPort(fmt.Sprint(r.Context().Value(http.LocalAddrContextKey)))
+		word, yes := p.Active(strings.TrimSuffix(group, "/"), from, to.Addr())
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		if !yes {
 			w.WriteHeader(http.StatusServiceUnavailable)

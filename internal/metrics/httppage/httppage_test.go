@@ -91,8 +91,8 @@ func TestOnlyTheMetricsCanBeRead(t *testing.T) {
 }
 
 func TestHealthChecksAsBalancersSendThem(t *testing.T) {
-	p := &page.Page{Server: Serve, Text: func(context.Context) string { return "" }, Active: func(group string, from netip.Addr) (string, bool) {
-		return "", group == "web" && from.IsLoopback()
+	p := &page.Page{Server: Serve, Text: func(context.Context) string { return "" }, Active: func(group string, from netip.AddrPort, to netip.Addr) (string, bool) {
+		return "", group == "web" && from.Addr().IsLoopback() && to.IsLoopback()
 	}}
 	serve(t, p)
 	const proxy1, proxy2 = "PROXY TCP4 192.0.2.1 192.0.2.2 1 2\r\n", "\r\n\r\n\x00\r\nQUIT\n\x20\x00\x00\x00"

@@ -37,18 +37,16 @@ const (
 // Page serves a text at an address, for reading only.
 type Page struct {
 	Address string // HOST:PORT; without a host all addresses of the machine
-	// Host makes Address a port alone, and finds the address to listen on. It is asked for each attempt, and may be nil.
-	Host func() netip.Addr
-	Text func(context.Context) string // may be called at any time, once at a time
-	Log  func(warn bool, text string)
+	// Listen opens the port for each attempt. nil listens on Address.
+	Listen func(context.Context) (net.Listener, error)
+	Text   func(context.Context) string // may be called at any time, once at a time
+	Log    func(warn bool, text string)
 	// Server answers the connections of l until l fails or ctx ends. nil is the server of this package.
 	Server func(ctx context.Context, l net.Listener, p *Page) error
-	// Bound gets the error of each attempt to listen, or nil. It may be nil.
-	Bound func(error)
 	// Index has the HTML text that package httppage serves at "/". It may be nil.
 	Index *Page
 	// Active is what package httppage asks for "/active/GROUP". It returns a word for people, and whether that means yes. It may be nil.
-	Active func(group string, from netip.Addr) (word string, yes bool)
+	Active func(group string, from netip.AddrPort, to netip.Addr) (word string, yes bool)
 
 	mu   sync.Mutex
 	text []byte
@@ -61,9 +59,6 @@ func (p *Page) Serve(ctx context.Context) {
 	told := false
 	for ctx.Err() == nil {
 		l, err := p.listen(ctx)
-		if p.Bound != nil {
-			p.Bound(err)
-		}
 		if err == nil {
 			if told {
 				p.Log(false, fmt.Sprintf("metrics are served at %s", p.Address))
@@ -80,15 +75,10 @@ func (p *Page) Serve(ctx context.Context) {
 }
 
 func (p *Page) listen(ctx context.Context) (net.Listener, error) {
-	address := p.Address
-	if p.Host != nil {
-		host := p.Host()
-		if !host.IsValid() {
-			return nil, errors.New("the first heartbeat link has no address")
-		}
-		address = net.JoinHostPort(host.String(), address)
+	if p.Listen != nil {
+		return p.Listen(ctx)
 	}
-	return new(net.ListenConfig).Listen(ctx, "tcp", address)
+	return new(net.ListenConfig).Listen(ctx, "tcp", p.Address)
 }
 
 // reason is an error without the address, which stands in front of it already.

@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
+	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/mediaspec"
 	"example.org/classicha.git/heartbeatd/internal/seal"
@@ -30,6 +31,7 @@ type Deps struct {
 	InPlace    bool // This is a restart in place.
 	Loop       *loop.Loop
 	Log        *hlog.Logger
+	Loss       *packetloss.Meter
 	NewMedium  func(media.Spec) (media.Medium, error)
 	Encrypts   func() bool          // It reports whether the peers get encrypted frames now, and is called only in the loop.
 	ReportKeys func() *message.Keys // These keys sign the connection reports. They are nil at first.
@@ -136,6 +138,7 @@ func (s *Set) receive(p media.Packet) {
 	if t := s.testing.Load(); t != nil && t.LosesReceived(rand.Float64(), s.Conf.HA.Node, func() string { return sender(p.Frame) }) {
 		return
 	}
+	s.Loss.Answered(pingNode + p.Link) // Only the name of a ping node has an effect.
 	if s.receiveConnections(p.Frame) {
 		return
 	}
@@ -173,9 +176,12 @@ func (s *Set) Send(a cluster.Send) {
 	}
 }
 
+const pingNode = "the ping node "
+
 // Ping carries out cluster.Echo.
 func (s *Set) Ping(a cluster.Echo) {
 	if m := s.pings[a.Node]; m != nil {
+		s.Loss.Sent(pingNode + a.Node)
 		s.put(m, s.echo(a.Frame))
 	}
 }

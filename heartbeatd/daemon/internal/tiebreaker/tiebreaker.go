@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
+	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/bucket"
@@ -35,6 +36,7 @@ type Deps struct {
 	Loop                             *loop.Loop
 	Files                            *statefile.Store
 	Log                              *hlog.Logger
+	Loss                             *packetloss.Meter
 }
 
 // Tiebreaker belongs to the main loop, except for RereadBucket and RetestBucket.
@@ -173,6 +175,7 @@ func (t *Tiebreaker) apply() (err error) {
 		return nil
 	}
 	w, err := witness.Dial(q.WitnessAddr(), t.Conf.HA.Cluster, t.Conf.HA.Node, t.generation, t.keys, func(id uint64, a quorum.Answer) {
+		t.Loss.Answered(thirdParty)
 		t.Loop.Post(cluster.WitnessSaid{ID: id, Holder: a.Holder, Waiting: a.Waiting, Disk: a.Disk, Refused: a.Refused, Duplicate: a.Duplicate, StateCounter: a.StateCounter})
 	})
 	if err != nil {

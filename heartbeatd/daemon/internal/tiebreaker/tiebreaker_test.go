@@ -8,6 +8,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
+	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/writer"
@@ -22,6 +23,7 @@ func start(t *testing.T, dir, haext string, inPlace bool) (*Tiebreaker, cluster.
 	}
 	l, log := loop.New(), hlog.New(hlog.Options{}, hlog.Config{Facility: hlog.NoFacility})
 	b := New(Deps{
+		Loss: new(packetloss.Meter),
 		Conf: &config.Config{Ext: ext}, VoteFile: dir + "/vote", SettingsFile: dir + "/settings", ConfirmedFile: dir + "/confirmed",
 		InPlace: inPlace, Loop: l, Files: statefile.New(l, log, hlog.NewLimiter(log, time.Hour)), Log: log,
 	})

@@ -8,11 +8,14 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
+const thirdParty = "the witness"
+
 // Request carries out cluster.AskWitness.
 func (t *Tiebreaker) Request(a cluster.AskWitness) {
 	if t.witness != nil {
 		t.witness.Identify(t.host, a.Standing, a.Lease)
 		t.witness.SetStateCounter(a.StateCounter)
+		t.Loss.Sent(thirdParty)
 		t.witness.AskAs(a.ID, a.Do, a.Word)
 	} else if t.bucket != nil {
 		t.bucket.Ask(a)

@@ -51,7 +51,9 @@ func ActiveHere(v cluster.View, group string) Activity {
 		return NoSuchGroup
 	}
 	g := v.Groups[i]
-	mustYield := v.Shutdown || g.Disabled || v.Quorum != nil && !v.Quorum.Have && v.Quorum.Policy == "stop"
+	// A daemon that has adopted its groups needs a moment to hear its peer again.
+	lacksQuorum := v.Quorum != nil && !v.Quorum.Have && v.Quorum.Policy == "stop" && v.Now.Sub(v.Started).Milliseconds() >= v.DeadtimeMS
+	mustYield := g.Disabled || !v.Maintenance && (v.Shutdown || lacksQuorum)
 	if g.Owner != v.Node || g.State != "running" || len(g.AlsoOn)+len(g.Absent) > 0 || mustYield || has("groups_paused") {
 		return Inactive
 	}

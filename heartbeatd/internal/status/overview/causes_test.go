@@ -61,3 +61,17 @@ func TestANodeWhosePacketsArriveIsNotCalledDead(t *testing.T) {
 		t.Errorf("the cause is %q, and the advice is %s", p.Text, next)
 	}
 }
+
+func TestOnlyASoleLossyNodeIsLeft(t *testing.T) {
+	for lossy, want := range map[string]string{"serv-a": "hb move", "serv-b": "Repair the network connection of serv-b", "serv-a serv-b": "Both nodes"} {
+		v := samples.All["healthy"]()
+		v.Groups[1].Owner = "serv-a"
+		v.Warn("link_lossy", "serv-b eth0", "the link loses packets")
+		for node := range strings.FieldsSeq(lossy) {
+			v.Troubles = append(v.Troubles, cluster.Trouble{Node: node, Kind: "node_lossy", Subject: node, Text: node + " loses packets"})
+		}
+		if list := Of(v).Problems; len(list) != 1 || !strings.Contains(fmt.Sprint(list[0].Next[0]), want) {
+			t.Errorf("%s: got %+v, want one problem whose first step has %q", lossy, list, want)
+		}
+	}
+}

@@ -61,3 +61,16 @@ func (f *facts) nextWhenDeaf(peer string) []Step {
 		{Text: "Force nothing, because " + peer + " may be serving. See the status there", Command: "hb status", Node: peer},
 	}
 }
+
+// nextWhenLossy advises a switchover if only the active node loses packets to third parties.
+func (f *facts) nextWhenLossy(node string, repair []Step) (steps []Step) {
+	if slices.ContainsFunc(f.problems, func(p cluster.Problem) bool { return p.Kind == "node_lossy" && p.Subject != node }) {
+		return []Step{{Text: "Both nodes lose packets to other hosts, so check the network that they share, and their load"}}
+	}
+	for _, g := range f.Groups {
+		if g.Owner == node {
+			steps = append(steps, Step{"Its clients probably lose packets too. Switch over before the standby's copy falls behind", "hb move " + word(g.Label()), f.Node})
+		}
+	}
+	return append(steps, repair...)
+}

@@ -145,6 +145,8 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 		if p.Severity == health.Critical && p.Remedy != "" {
 			return append([]Step{{Text: f.remedy(p)}}, usual...)
 		}
+	case "node_lossy":
+		return f.nextWhenLossy(p.Subject, usual)
 	case "witness_unreachable":
 		if w := f.witness(); w != nil && config.IsBucket(w.Name) {
 			return []Step{{"To test the bucket, run on each node", "hb check", f.Node}}

@@ -71,6 +71,12 @@ Both nodes show the problems of a link, even if only one direction fails.`,
 		Manual: "A heartbeat link has lost packets at least 6 times while it delivered the last 64.",
 	},
 	{
+		Kind: "node_lossy", Severity: Warning, Rank: 75, Traits: OwnWords | Relayed, Runbook: "a-node-loses-packets",
+		Causes: []Effect{effect(Always, "node_lossy", "link_lossy", "slow_copy", "mirror_replication_lost")},
+		Next:   []Step{{Text: "Repair the network connection of {subject}"}},
+		Manual: "A heartbeat link loses packets, and so does this node's path to the witness host, a ping node or the load balancer.",
+	},
+	{
 		Kind: "ping_node_dead", Severity: Warning, Traits: OwnWords | Relayed | Anonymous, Runbook: "the-client-link-is-down",
 		Next:   []Step{checkLink},
 		Manual: "A ping node does not answer one of the nodes.",

@@ -1,8 +1,14 @@
 package local
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"testing/fstest"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
 )
 
 func TestBootWait(t *testing.T) {
@@ -13,5 +19,17 @@ func TestBootWait(t *testing.T) {
 	}
 	if pid := BootWait(proc); pid != "12" {
 		t.Errorf("got PID %q, want 12", pid)
+	}
+}
+
+func TestAChangedHostNameIsTheCause(t *testing.T) {
+	host, _ := os.Hostname()
+	short, _, _ := strings.Cut(strings.ToLower(host), ".")
+	dir, former := t.TempDir(), short+".former.example.org"
+	if err := os.WriteFile(filepath.Join(dir, config.HACfName), []byte("bcast lo\nnode peer "+former+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if p := Cause(ctl.ErrNotRunning, config.ControlSocket, dir); p.Kind != "host_name_unknown" || p.Next[1].Command != "hostnamectl set-hostname "+former {
+		t.Errorf("got %+v, want the advice to restore the name", p)
 	}
 }

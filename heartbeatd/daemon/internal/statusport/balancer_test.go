@@ -1,0 +1,67 @@
+package statusport
+
+import (
+	"context"
+	"net/netip"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
+)
+
+func TestContactWithTheBalancer(t *testing.T) {
+	const every, rarely = 500 * time.Millisecond, 15 * time.Second
+	type answers int
+	const (
+		never answers = iota
+		untilCut
+		always // as with proxy ARP
+	)
+	for name, c := range map[string]struct {
+		interval time.Duration
+		probes   [2]answers
+		peer, in bool
+	}{
+		"frequent checks":            {interval: every, in: true},
+		"rare checks, but pings":     {interval: rarely, probes: [2]answers{untilCut, never}, in: true},
+		"only a later probe":         {interval: rarely, probes: [2]answers{never, untilCut}, in: true},
+		"a later probe that lies":    {interval: rarely, probes: [2]answers{untilCut, always}, in: true},
+		"rare checks, and no answer": {interval: rarely},
+		"the peer's requests":        {interval: every, probes: [2]answers{untilCut, never}, peer: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var cut atomic.Bool
+			var reports atomic.Int64
+			b := &balancer{every: every, counts: func(netip.Addr) bool { return !c.peer }, reached: func() { reports.Add(1) }, found: func() {}, loss: new(packetloss.Meter)}
+			for _, a := range c.probes {
+				b.probes = append(b.probes, func(context.Context, netip.AddrPort, time.Duration) bool {
+					return a == always || a == untilCut && !cut.Load()
+				})
+			}
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			go b.run(ctx)
+			checkFor := func(d time.Duration) {
+				for range d / c.interval {
+					b.checked(netip.MustParseAddrPort("10.0.0.2:40000"), netip.MustParseAddr("10.0.0.11"))
+					time.Sleep(c.interval)
+				}
+			}
+			checkFor(time.Minute)
+			reports.Store(0)
+			checkFor(45 * time.Second)
+			if got := reports.Load(); c.in && got < 89 || !c.in && got > 0 {
+				t.Errorf("%s: %d reports in 45 s", name, got)
+			}
+			cut.Store(true)
+			time.Sleep(2 * every)
+			reports.Store(0)
+			time.Sleep(25 * time.Second)
+			if got := reports.Load(); got > 0 {
+				t.Errorf("%s: %d reports without a network", name, got)
+			}
+		})
+	}
+}
