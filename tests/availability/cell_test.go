@@ -74,6 +74,9 @@ func (c *cluster) measure(r *result) {
 	must(c.t, testkit.Wait(time.Minute, "a node has the virtual IP", func() bool { return len(c.owners()) > 0 }))
 	// drbdd evicts sooner and for longer after an earlier eviction. These commands make each cell a first fault.
 	must(c.t, c.onBoth(func(m *machines.Machine) error { return shell(m, "drbdadm net-options r0 && drbdadm disk-options r0") }))
+	if c.installed == rentedRare { // A node that has booted learns the balancer's address from three checks.
+		time.Sleep(3 * c.installed.checkInterval())
+	}
 	c.inPair = r.second != nil
 	t := &trial{cluster: c, result: r, wasActive: c.owners()[0], recorded: time.Now()}
 	defer t.finish(time.Now())

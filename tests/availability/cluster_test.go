@@ -22,7 +22,7 @@ import (
 // FC is F with method=cycle. The suffix -fast stands for hb tune --timings=fast, and -slow for the slowest store that works.
 type setup string
 
-var allSetups = []setup{"F", "W", "FW", "B", "BP", "FC", "F-fast", "W-fast", "FW-fast", "B-slow", plain, classic}
+var allSetups = []setup{"F", "W", "FW", "B", "BP", "FC", "F-fast", "W-fast", "FW-fast", "B-slow", plain, classic, rented, rentedRare}
 
 // These setups have neither a fence device nor a witness.
 const (
@@ -31,7 +31,7 @@ const (
 )
 
 func (s setup) hasFencing() bool { return strings.Contains(string(s), "F") }
-func (s setup) hasWitness() bool { return strings.Contains(string(s), "W") }
+func (s setup) hasWitness() bool { return strings.Contains(string(s), "W") || s.isRented() }
 func (s setup) hasBucket() bool  { return strings.Contains(string(s), "B") }
 func (s setup) hasVote() bool    { return s.hasWitness() || s.hasBucket() }
 
@@ -69,6 +69,9 @@ WantedBy=sysinit.target
 
 func newImage(t *testing.T, debs []string, packages ...string) *machines.System {
 	t.Helper()
+	if strings.Contains(option("SETUP"), string(rented)) {
+		packages = append(packages, "haproxy", "nftables")
+	}
 	image := machines.NewServerImage(t, debs, append([]string{"postgresql", machines.FenceAgents(), "ipmitool", "ca-certificates"}, packages...)...)
 	image.Write("/etc/systemd/system/firmware.service", firmwareUnit, 0o644)
 	image.Run("sh", "-ec", `systemctl enable firmware
@@ -92,12 +95,13 @@ func newCluster(t *testing.T, image *machines.System, s setup) *cluster {
 		c.addBucket(s)
 	}
 	c.install(s)
-	c.client = startClient(t, virtualIP, dialer{c.Network, connectTimeout, answerTimeout}, commitInterval)
+	c.client = startClient(t, s.serviceAddress(), dialer{c.Network, connectTimeout, answerTimeout}, commitInterval)
 	repeat(t, tick, func() {
-		for _, m := range c.owners() {
+		owners := c.owners()
+		for _, m := range owners {
 			c.hadAddress(m).Store(true)
 		}
-		if c.ownedTwice(virtualIP) {
+		if len(owners) == 2 && c.owns(owners[0]) { // The group may have moved between the two readings.
 			c.twoOwners.Add(1)
 		}
 	})
@@ -131,6 +135,9 @@ func (c *cluster) install(s setup) {
 	c.run("serv-a", "ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519")
 	c.run("client", "ssh serv-a cat .ssh/id_ed25519.pub | ssh serv-b tee -a .ssh/authorized_keys")
 	c.run("serv-a", "ssh -o StrictHostKeyChecking=accept-new serv-b hostname")
+	if s.isRented() {
+		c.rent()
+	}
 	c.run("serv-a", s.initCommand())
 	if s.hasWitness() {
 		c.run("client", "ssh serv-a cat .ssh/id_ed25519.pub | ssh witness tee -a .ssh/authorized_keys")
@@ -181,6 +188,9 @@ const (
 )
 
 func (s setup) initCommand() string {
+	if s.isRented() {
+		return rentedInit
+	}
 	command := `hb_init --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12 \
 		--replication=serv-a=198.51.100.11 --replication=serv-b=198.51.100.12 --gateway=192.0.2.1 \
 		--drbd=/dev/sdb:/var/lib/postgresql --service=postgresql --apply -y --vip=` + virtualIP + "/24"
@@ -193,8 +203,16 @@ func (s setup) initCommand() string {
 	return command
 }
 
+// owns reports whether a node has the virtual IP, or would tell a load balancer that it is active.
+func (c *cluster) owns(m *machines.Machine) bool {
+	if c.installed.isRented() {
+		return saysActive(m)
+	}
+	return m.HasAddress(virtualIP)
+}
+
 func (c *cluster) owners() []*machines.Machine {
-	return slices.DeleteFunc(c.Nodes(), func(m *machines.Machine) bool { return !m.HasAddress(virtualIP) })
+	return slices.DeleteFunc(c.Nodes(), func(m *machines.Machine) bool { return !c.owns(m) })
 }
 
 func (c *cluster) peer(m *machines.Machine) *machines.Machine {

@@ -108,6 +108,8 @@ func faults(s setup) []fault {
 	)
 	if s == classic {
 		return cutsOnly(list)
+	} else if s.isRented() {
+		return rentedFaults(s, list)
 	}
 	return list
 }
@@ -194,7 +196,7 @@ kill -KILL $victims || test -n "$victims"`
 
 // crashes kills PostgreSQL after each restart, until the service has moved or does not return.
 func crashes(c *cluster, m *machines.Machine, on bool) error {
-	for i := 0; on && i < 5 && (i == 0 || m.HasAddress(virtualIP)); i++ {
+	for i := 0; on && i < 5 && (i == 0 || c.owns(m)); i++ {
 		if err := kill("all", postgres)(c, m, true); err != nil {
 			return err
 		}
@@ -261,8 +263,8 @@ func deaf(match string) effect {
 }
 
 // flap pulls the client cable for less than a port needs to renegotiate, until the service has moved or a minute has passed.
-func flap(_ *cluster, m *machines.Machine, on bool) (err error) {
-	for end := time.Now().Add(time.Minute); on && m.HasAddress(virtualIP) && time.Now().Before(end); time.Sleep(time.Second) {
+func flap(c *cluster, m *machines.Machine, on bool) (err error) {
+	for end := time.Now().Add(time.Minute); on && c.owns(m) && time.Now().Before(end); time.Sleep(time.Second) {
 		err = errors.Join(err, m.PullCable(machines.ClientNet, true))
 		time.Sleep(3500 * time.Millisecond)
 		err = errors.Join(err, m.PullCable(machines.ClientNet, false))

@@ -68,7 +68,9 @@ func (c cell) exempt() bool {
 // limit returns the longest acceptable outage.
 func (c cell) limit() time.Duration {
 	switch {
-	case c.role == active && c.state.name == "" && (c.setup == "W" || c.setup == "FW") && !c.is("postgres-stop"):
+	case c.role == active && c.setup.isRented() && c.is("client-cable", "client-drops"):
+		return 20*time.Second + c.setup.checkInterval()
+	case c.role == active && c.state.name == "" && (c.setup == "W" || c.setup == "FW" || c.setup == rented) && !c.is("client-lossy") && !c.is("postgres-stop"):
 		return 25 * time.Second
 	case c.role == active, strings.HasPrefix(c.name, "site-"):
 		return 45 * time.Second

@@ -4,9 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/vishvananda/netns"
 )
 
 // Port returns the name of the interface in the lab's Network at the other end of a cable.
@@ -19,6 +23,19 @@ func (m *Machine) Address(segment Segment) string { return m.spec.Addresses[segm
 func (m *Machine) HasAddress(address string) bool {
 	routes, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/fib_trie", m.pid.Load())) // Without power, there is no such file.
 	return !m.paused.Load() && strings.Contains(string(routes), "-- "+address+"\n")
+}
+
+// Dial connects from the machine's own network stack, so it works without a cable. The limit applies to the whole conversation.
+func (m *Machine) Dial(address string, limit time.Duration) (net.Conn, error) {
+	if m.paused.Load() {
+		return nil, os.ErrDeadlineExceeded
+	}
+	ns, err := netns.GetFromPid(int(m.pid.Load()))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = ns.Close() }()
+	return (&Network{ns: ns}).Dial(address, "", limit)
 }
 
 // segments returns the segments to which the machine has a cable.
