@@ -84,7 +84,7 @@ func (p *Port) Leave(v cluster.View, s Scripts, start func(*exec.Cmd) error) err
 	if err := errors.Join(portErr, socketErr, os.Chmod(p.StandInSocket, 0o600)); err != nil {
 		return err
 	}
-	cmd := &exec.Cmd{Path: "/proc/self/exe", Args: []string{standInName}, Env: []string{}, Dir: "/", Stdin: job, ExtraFiles: []*os.File{port, socket},
+	cmd := &exec.Cmd{Path: "/proc/self/exe", Args: []string{standInName}, Env: s.Env, Dir: "/", Stdin: job, ExtraFiles: []*os.File{port, socket},
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true}}
 	if err := start(cmd); err != nil {
 		return err
