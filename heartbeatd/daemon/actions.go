@@ -198,7 +198,7 @@ func (d *Daemon) snapshot() cluster.View {
 	d.backups.Show(&v)
 	d.proofs.Show(&v, d.node)
 	d.announcements.Show(&v)
-	d.loss.Show(&v)
+	d.links.Loss.Show(&v)
 	if v.Quorum != nil && v.Quorum.Witness != nil {
 		v.Quorum.Witness.Host = d.tiebreaker.Settings().Witness
 	}

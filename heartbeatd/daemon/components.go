@@ -25,6 +25,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/mirrors"
 	"example.org/classicha.git/heartbeatd/daemon/internal/monitors"
+	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
 	"example.org/classicha.git/heartbeatd/daemon/internal/proofs"
 	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
@@ -67,12 +68,12 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		InPlace: o.restart, Previous: o.handover.incarnation(), Files: d.files, Log: log,
 	})
 	d.links = links.New(links.Deps{
-		Conf: d.conf, InPlace: o.restart, Loop: d.loop, Log: log, Loss: &d.loss, NewMedium: media.New, ReportKeys: d.inUse.keys.Load, View: d.status.Load,
+		Conf: d.conf, InPlace: o.restart, Loop: d.loop, Log: log, Loss: new(packetloss.Meter), NewMedium: media.New, ReportKeys: d.inUse.keys.Load, View: d.status.Load,
 		Encrypts: func() bool { return d.node.Encrypts() },
 	})
 	d.tiebreaker = tiebreaker.New(tiebreaker.Deps{
 		Conf: d.conf, StateDir: p.State, VoteFile: p.mind(), SettingsFile: p.lines(), ConfirmedFile: p.confirmed(),
-		InPlace: o.restart, Loop: d.loop, Files: d.files, Log: log, Loss: &d.loss,
+		InPlace: o.restart, Loop: d.loop, Files: d.files, Log: log, Loss: d.links.Loss,
 	})
 	d.watchdog = guard.NewWatchdog(guard.Deps{
 		Conf: d.conf, StateDir: p.State, RunDir: p.Run, Loop: d.loop, Files: d.files, Log: log, Quorum: d.tiebreaker.Settings, Changed: d.status.Invalidate,
@@ -99,7 +100,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		Serving: func(group int) cluster.Serving { return d.node.Serving(group) },
 	})
 	d.port = statusport.New(statusport.Deps{
-		Conf: d.conf, Groups: d.groups, StandInSocket: p.standIn(), Loop: d.loop, Log: log, Loss: &d.loss, Mirrors: d.inUse.mirrors,
+		Conf: d.conf, Groups: d.groups, StandInSocket: p.standIn(), Loop: d.loop, Log: log, Loss: d.links.Loss, Mirrors: d.inUse.mirrors,
 		View: func() cluster.View { return d.askView(d.loop.Context()) }, PathChanged: func() { d.resources.Addresses.Again(nil) },
 	}, o.handover.checkers())
 

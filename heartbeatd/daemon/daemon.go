@@ -21,7 +21,6 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/mirrors"
 	"example.org/classicha.git/heartbeatd/daemon/internal/monitors"
-	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
 	"example.org/classicha.git/heartbeatd/daemon/internal/proofs"
 	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
@@ -65,7 +64,6 @@ type Daemon struct {
 	proofs        *proofs.Prober
 	announcements *announcements.Set
 	port          *statusport.Port
-	loss          packetloss.Meter
 
 	// The start makes these.
 	record    *record.Keeper

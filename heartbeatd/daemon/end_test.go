@@ -40,7 +40,7 @@ func TestPartsAreClosedInOrder(t *testing.T) {
 	n.halt()
 
 	want := []string{
-		"watchdog", "respawn clients", "reserved generations", "alerts", "context",
+		"watchdog", "status port", "respawn clients", "reserved generations", "alerts", "context",
 		"configuration watcher", "control socket", "client API", "FIFO", "workers",
 		"monitors", "address scripts", "announcer", "script runner", "event record", "state files", "media",
 		"stop timer", "loop timer", "load average", "quorum confirmation", "maintenance",

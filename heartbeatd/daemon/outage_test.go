@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
+	"example.org/classicha.git/heartbeatd/daemon/internal/statusport"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statusview"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
@@ -18,7 +20,7 @@ func TestOutageStaysCriticalThroughAReload(t *testing.T) {
 			Nodes: []cluster.NodeView{{Name: "a", Status: status}}, Groups: []cluster.GroupView{{Key: "db", State: group}}}
 	}
 	for before, want := range map[string]string{"stopped": health.Critical, "failed": health.Critical, "running": health.Warning} {
-		old := &Daemon{status: statusview.New(nil, nil), self: identity.New(identity.Deps{})}
+		old := &Daemon{status: statusview.New(nil, nil), self: identity.New(identity.Deps{}), port: statusport.New(statusport.Deps{Conf: &config.Config{HA: new(config.HA)}}, nil)}
 		old.inUse.source.Store(&configSource{})
 		for _, v := range []cluster.View{view("active", before, true, false), view("active", before, true, true)} {
 			old.status.Judge(&v)
