@@ -32,7 +32,7 @@ func TestText(t *testing.T) {
 	}
 	whole := inResource("")
 	var wide []byte
-	for _, u := range utf16.Encode([]rune(whole)) {
+	for _, u := range utf16.Encode([]rune("\ufeff" + whole)) {
 		wide = binary.BigEndian.AppendUint16(wide, u)
 	}
 	for text, want := range map[string]string{
@@ -84,7 +84,7 @@ func TestStrayCharacters(t *testing.T) {
 			t.Errorf("%s: got %s want %s", body, all, want)
 		}
 	}
-	if _, found := parse("{\\rtf1 resource r0 { }"); len(found) != 1 || !strings.Contains(found.Lines(), "Rich Text Format") || found.ExitCode() != config.ExitInvalid {
+	if _, found := parse("r\x00e\x00s\x00"); len(found) != 1 || !strings.Contains(found.Lines(), "NUL bytes") || found.ExitCode() != config.ExitInvalid {
 		t.Errorf("a document: %s", found.Lines())
 	}
 }

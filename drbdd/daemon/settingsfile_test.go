@@ -28,7 +28,8 @@ func TestSettingsAsSaved(t *testing.T) {
 		"\"buffers 32\"":         "write buffers 32",
 		"buffers 32 MiB":         "write one setting and its value per line, and start comments with #",
 		"buffers 1,5":            "is not a number of MiB",
-		"{\\rtf1 buffers 32}":    "Rich Text Format",
+		"{\\rtf1 buffers 32}":    "drbdd.cf:1:1",
+		"\x00b\x00u":             "NUL bytes",
 		"Buffers 32":             "write buffers",
 		"no-such-word 1":         "; the settings are socket",
 	} {

@@ -169,13 +169,9 @@ func TestEveryFileInUTF16(t *testing.T) {
 // TestNoText: a file that is no text is refused with one sentence, whatever it is.
 func TestNoText(t *testing.T) {
 	for data, want := range map[string]string{
-		"{\\rtf1 node node1}":   "a document in Rich Text Format, not plain text; save it as plain text",
-		"PK\x03\x04word":        "an office document or",
-		"\xd0\xcf\x11\xe0\xa1":  "an office document in an old format",
-		"\x1f\x8b\x08\x00\x01":  "compressed (gzip)",
-		"\xff\xfe\x00\x00n\x00": "is UTF-32",
-		"<HTML><body>":          "a web page",
-		"\x00\x00\x00\x00\x00":  "contains only NUL bytes",
+		"\xff\xfe\x00\x00n\x00": "is not UTF-8 text",
+		"\x00n\x00o\x00d\x00e":  "is not UTF-8 text",
+		"\x00\x00\x00\x00\x00":  "begins with NUL bytes",
 	} {
 		_, found := config.ParseHA(haFile, []byte(data), labEnv())
 		_, more := config.ParseAuthkeys("/etc/ha.d/authkeys", []byte(data), 0o600)

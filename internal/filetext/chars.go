@@ -66,9 +66,6 @@ var letters = func() map[rune]byte {
 	return m
 }()
 
-// cp1252 are the characters of Windows-1252 from 0x80 to 0x9f.
-var cp1252 = []rune("€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ")
-
 // next is the character at the beginning of s, which is not empty.
 func next(s string) char {
 	c := s[0]
@@ -79,45 +76,18 @@ func next(s string) char {
 		return char{size: 1, as: " "}
 	case c == 0:
 		return char{class: damaged, size: 1, as: s[:1], name: "NUL byte"}
-	case c == 0x1b:
-		if n := colourCode(s); n > 0 {
-			return char{class: invisible, size: n, name: "terminal colour code"}
-		}
 	}
 	r, size := utf8.DecodeRuneInString(s)
 	if r != utf8.RuneError || size > 1 {
-		return describe(r, s[:size], "")
+		return describe(r, s[:size])
 	}
-	return single(s)
-}
-
-// single is what begins with a byte that is not UTF-8. Alone it is the mark or
-// letter that Windows-1252 has for it, several in a row are of another encoding.
-func single(s string) char {
-	n := 0
-	for n < len(s) {
-		if r, size := utf8.DecodeRuneInString(s[n:]); r != utf8.RuneError || size != 1 {
-			break
-		}
-		n++
-	}
-	r := rune(s[0])
-	if r < 0xa0 {
-		r = cp1252[r-0x80]
-	}
-	c := describe(r, s[:1], fmt.Sprintf("byte 0x%02X", s[0]))
-	if c.class == plain || strings.Trim(s[:n], s[:1]) != "" {
-		return char{class: foreign, size: n, as: s[:n], name: fmt.Sprintf("byte 0x%02X, which is not UTF-8,", s[0])}
-	}
-	return c
+	return char{class: foreign, size: 1, as: s[:1], name: fmt.Sprintf("byte 0x%02X, which is not UTF-8,", c), kind: "not UTF-8"}
 }
 
 // describe is a character beyond ASCII, or a control character; raw is how it
 // stands in the file.
-func describe(r rune, raw, code string) char {
-	if code == "" {
-		code = fmt.Sprintf("U+%04X", r)
-	}
+func describe(r rune, raw string) char {
+	code := fmt.Sprintf("U+%04X", r)
 	c := char{size: len(raw), as: raw}
 	called := func(otherwise string) string {
 		if n := named[r]; n != "" {
@@ -145,19 +115,4 @@ func describe(r rune, raw, code string) char {
 		c.name = fmt.Sprintf("letter %c (%s) of a non-Latin alphabet", r, code)
 	}
 	return c
-}
-
-// colourCode is the length of an escape sequence such as ESC [ 1 ; 31 m.
-func colourCode(s string) int {
-	if len(s) < 3 || s[1] != '[' {
-		return 0
-	}
-	for i := 2; i < len(s); i++ {
-		if c := s[i]; c >= '@' && c <= '~' {
-			return i + 1
-		} else if c < ' ' || c > '?' {
-			return 0
-		}
-	}
-	return 0
 }

@@ -59,7 +59,7 @@ func TestCases(t *testing.T) {
 // TestColumns: a column counts what is seen.
 func TestColumns(t *testing.T) {
 	for text, want := range map[string]int{
-		"node n1 X": 9, "\u200bnode\u00ad n1 X": 9, "node\u00a0n1 X": 9, "ﾠnöde n1 X": 10, "no\u0308de n1 X": 9, "\ufeffnode n1 X": 9, "node\tn1 X": 9, "node \xe9 X": 8, "\x1b[1;31mnode\x1b[0m X": 6,
+		"node n1 X": 9, "\u200bnode\u00ad n1 X": 9, "node\u00a0n1 X": 9, "ﾠnöde n1 X": 10, "no\u0308de n1 X": 9, "\ufeffnode n1 X": 9, "node\tn1 X": 9, "node \xe9 X": 8,
 	} {
 		l := filetext.Read([]byte(text), filetext.Words).Lines[0]
 		if got := l.Col(strings.Index(l.Text, "X")); got != want {
@@ -86,7 +86,11 @@ func TestUTF16(t *testing.T) {
 				}
 			}
 			got := filetext.Read(data, filetext.Words)
-			if got.Join() != text || len(got.Marks) != 1 || !strings.Contains(got.Marks[0].Text, "is UTF-16") {
+			read, said := text, "is UTF-16"
+			if !mark {
+				read, said = "", "begins with NUL bytes"
+			}
+			if got.Join() != read || got.Unreadable == mark || len(got.Marks) != 1 || !strings.Contains(got.Marks[0].Text, said) {
 				t.Errorf("big-endian %v, mark %v: %q %v", big, mark, got.Join(), got.Marks)
 			}
 		}

@@ -2,10 +2,11 @@ package filetext
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"strings"
-	"unicode/utf16"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // Syntax tells which parts of a line are words, remarks, or kept as they are.
@@ -85,95 +86,27 @@ type reader struct {
 	marks  []Mark
 }
 
-// notText are the beginnings of files that are saved as something else than text.
-var notText = []struct{ begins, what string }{
-	{"{\\rtf", "a document in Rich Text Format"},
-	{"pk\x03\x04", "an office document or a ZIP archive"},
-	{"\xd0\xcf\x11\xe0", "an office document in an old format"},
-	{"%pdf-", "a PDF document"},
-	{"\x1f\x8b", "compressed (gzip)"},
-	{"\xff\xfe\x00\x00", "UTF-32"},
-	{"\x00\x00\xfe\xff", "UTF-32"},
-	{"<!doctype", "a web page"},
-	{"<html", "a web page"},
+// Decode removes a byte-order mark, and converts UTF-16 that has one. Other bytes stay as they are.
+func Decode(data []byte) []byte {
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), data) // Invalid UTF-16 becomes U+FFFD, and is no error.
+	return text
 }
 
-// decode makes UTF-8 of UTF-16 and leaves everything else as it is.
+// decode reports what Decode has changed. It refuses a file whose lines would all end at a NUL byte.
 func (r *reader) decode(data []byte) (string, bool) {
-	for _, n := range notText {
-		if begins(data, n.begins) {
-			r.mark(Mark{Text: "is " + n.what + ", not plain text", Remedy: "save it as plain text in UTF-8"})
-			return "", false
-		}
-	}
-	if rest, ok := bytes.CutPrefix(data, []byte("\xef\xbb\xbf")); ok {
+	text := Decode(data)
+	switch {
+	case bytes.Contains(text[:min(2, len(text))], []byte{0}):
+		r.mark(Mark{Text: "begins with NUL bytes: it is not UTF-8 text, or its content was lost, possibly in a power failure",
+			Remedy: "save it as plain text in UTF-8, or restore it from the peer or from a backup"})
+		return "", false
+	case !bytes.HasSuffix(data, text):
+		r.mark(Mark{Line: 1, Col: 1, Text: "is UTF-16, which was converted to UTF-8 for reading", Remedy: "save the file as UTF-8 without a byte-order mark: the original program cannot read UTF-16"})
+	case len(text) < len(data):
 		r.mark(Mark{Line: 1, Col: 1, Text: "starts with a byte-order mark, which was ignored",
 			Remedy: "save the file without a byte-order mark: the original program rejects the first line"})
-		return string(rest), true
 	}
-	if order, skip := wide(data); order != nil {
-		r.mark(Mark{Line: 1, Col: 1, Text: "is UTF-16, which was converted to UTF-8 for reading", Remedy: "save the file as UTF-8 without a byte-order mark: the original program cannot read UTF-16"})
-		return fromUTF16(data[skip:], order), true
-	}
-	if len(data) > 0 && len(bytes.Trim(data, "\x00")) == 0 {
-		r.mark(Mark{Text: "contains only NUL bytes: its content was lost, possibly in a power failure", Remedy: "restore the file from the peer or from a backup"})
-		return "", false
-	}
-	return string(data), true
-}
-
-// begins reports whether data begins with what, whatever the case of its letters.
-// package strings folds text only, and this may be none.
-func begins(data []byte, what string) bool {
-	if len(data) < len(what) {
-		return false
-	}
-	for i, c := range data[:len(what)] {
-		if c >= 'A' && c <= 'Z' {
-			c += 'a' - 'A'
-		}
-		if c != what[i] {
-			return false
-		}
-	}
-	return true
-}
-
-// wide recognises UTF-16 by its mark, or without one by NUL bytes: text of
-// configuration files has one beside almost every character, always on one side.
-func wide(data []byte) (order binary.ByteOrder, skip int) {
-	switch {
-	case bytes.HasPrefix(data, []byte("\xff\xfe")):
-		return binary.LittleEndian, 2
-	case bytes.HasPrefix(data, []byte("\xfe\xff")):
-		return binary.BigEndian, 2
-	}
-	var nul [2]int
-	units := min(len(data), 4096) / 2
-	for i := range units * 2 {
-		if data[i] == 0 {
-			nul[i%2]++
-		}
-	}
-	switch {
-	case units < 2:
-	case nul[0] == 0 && nul[1] > units*3/4:
-		return binary.LittleEndian, 0
-	case nul[1] == 0 && nul[0] > units*3/4:
-		return binary.BigEndian, 0
-	}
-	return nil, 0
-}
-
-func fromUTF16(data []byte, order binary.ByteOrder) string {
-	units := make([]uint16, 0, len(data)/2+1)
-	for ; len(data) >= 2; data = data[2:] {
-		units = append(units, order.Uint16(data))
-	}
-	if len(data) == 1 { // what another program has appended
-		units = append(units, uint16(data[0]))
-	}
-	return string(utf16.Decode(units))
+	return string(text), true
 }
 
 // lines cuts the text. Where CR alone outnumbers LF, it ends the lines; elsewhere

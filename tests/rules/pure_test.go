@@ -38,8 +38,10 @@ func init() {
 		"bufio", "bytes", "cmp", "compress/bzip2", "compress/zlib", "container/heap", "crypto/hmac", "crypto/md5",
 		"crypto/sha1", "crypto/sha256", "crypto/sha512", "crypto/subtle", "encoding/base64", "encoding/binary", "encoding/hex", "encoding/json",
 		"crypto/cipher", "crypto/hkdf", "golang.org/x/crypto/chacha20poly1305",
+		"al.essio.dev/pkg/shellescape", "golang.org/x/text/encoding/unicode", "golang.org/x/text/transform",
+		"github.com/prometheus/client_model/go", "github.com/prometheus/common/expfmt",
 		"errors", "fmt", "hash", "hash/crc32", "io", "io/fs", "iter", "maps", "math", "math/bits", "net/netip", "net/url", "path",
-		"regexp", "slices", "sort", "strconv", "strings", "text/tabwriter", "time", "unicode", "unicode/utf16", "unicode/utf8",
+		"regexp", "slices", "sort", "strconv", "strings", "text/tabwriter", "time", "unicode", "unicode/utf8",
 	} {
 		allowed[p] = true
 	}

@@ -108,7 +108,7 @@ func TestAnEditThatWouldMeanSomethingElseFails(t *testing.T) {
 		{Set{}, set(ext, "stonith_delay soon"), `"soon" is not a valid time`},
 		{Set{}, add(ha, "deadtime"), "the value of deadtime is missing"},
 		{Set{ha: "node a\n"}, add(resources, "c web"), `"c" is neither a node`},
-		{Set{ext: "PK\x03\x04"}, add(ext, "monitor all"), "not plain text"},
+		{Set{ext: "m\x00o\x00"}, add(ext, "monitor all"), "not UTF-8 text"},
 		{Set{ext: "witness w\n"}, add(ext, "witness x"), "would not be read as intended"},
 		// Without the first two lines, the CRs would end lines, and the comment would yield a statement.
 		{Set{ext: "same /a\nsame /b\n#\r\remergency log\n"}, remove(ext, "same"), "would not be read as intended"},

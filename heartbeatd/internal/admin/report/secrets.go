@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/filetext"
 	"example.org/classicha.git/internal/redact"
 )
 
@@ -108,11 +109,10 @@ func learn(nodes []Node) *redact.Set {
 	}))
 }
 
-// plainText makes the ASCII characters of UTF-16, and lines that end in CR, visible to the rules.
-var plainText = strings.NewReplacer("\xff\xfe", "", "\xfe\xff", "", "\ufeff", "", "\x00", "", "\u00a0", " ")
-
+// validText lets the rules see the secrets in a file from another editor, also in one that the parsers refuse.
 func validText(text string) string {
-	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.ToValidUTF8(plainText.Replace(text), "?"))
+	text = strings.NewReplacer("\ufeff", "", "\x00", "", "\u00a0", " ").Replace(string(filetext.Decode([]byte(text))))
+	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.ToValidUTF8(text, "?"))
 }
 
 // clean returns a text without secrets. A configuration file loses the text of its comments, in which no rule can
