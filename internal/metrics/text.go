@@ -2,8 +2,10 @@ package metrics
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
+
+	dto "github.com/prometheus/client_model/go"
+	"github.com/prometheus/common/expfmt"
 )
 
 // Family is a metric that a program serves. Its documentation and its tests read the same table.
@@ -17,19 +19,14 @@ type Family struct {
 // Text collects samples.
 type Text struct {
 	families []Family
-	index    map[string]int // by name
-	samples  [][]sample     // of each family
-	seen     map[string]int // place of a line's name and labels in them
-}
-
-type sample struct {
-	name  string // with labels
-	value float64
+	index    map[string]int         // by name
+	samples  [][]*dto.Metric        // of each family
+	seen     map[string]*dto.Metric // by name and labels
 }
 
 // New begins a text with the families of a table.
 func New(table []Family) *Text {
-	t := &Text{families: table, index: make(map[string]int, len(table)), samples: make([][]sample, len(table)), seen: map[string]int{}}
+	t := &Text{families: table, index: make(map[string]int, len(table)), samples: make([][]*dto.Metric, len(table)), seen: map[string]*dto.Metric{}}
 	for i, f := range table {
 		t.index[f.Name] = i
 	}
@@ -39,11 +36,11 @@ func New(table []Family) *Text {
 // Add takes the value of a metric; labels are the values of its labels. If the same labels come twice, the larger value
 // counts: who reads the text refuses all of it otherwise.
 func (t *Text) Add(name string, value float64, labels ...string) {
-	i, ok := t.index[name]
-	if !ok || len(labels) != len(t.families[i].Labels) {
-		panic(fmt.Sprintf("metrics: %s with %d labels is not in the table", name, len(labels)))
+	m := t.sample(name, labels)
+	if m.Gauge != nil {
+		value = max(value, m.Gauge.GetValue())
 	}
-	t.put(i, name, t.families[i].Labels, labels, value)
+	m.Gauge, m.Counter = &dto.Gauge{Value: &value}, &dto.Counter{Value: &value} // The encoder takes the one of the family's type.
 }
 
 // Is adds 1 if a condition holds, else 0.
@@ -58,47 +55,33 @@ func (t *Text) Is(name string, holds bool, labels ...string) {
 // Histogram adds counts: counts[i] is how many values were at most bounds[i], and more than the bound before; one count
 // more is for those above all bounds.
 func (t *Text) Histogram(name string, bounds []float64, counts []uint64, sum float64, labels ...string) {
+	h, total := &dto.Histogram{SampleSum: &sum}, uint64(0)
+	for i, bound := range bounds {
+		total += counts[i]
+		h.Bucket = append(h.Bucket, &dto.Bucket{UpperBound: &bound, CumulativeCount: new(total)})
+	}
+	h.SampleCount = new(total + counts[len(bounds)])
+	t.sample(name, labels).Histogram = h
+}
+
+// sample finds or adds the sample that has these label values.
+func (t *Text) sample(name string, values []string) *dto.Metric {
 	i, ok := t.index[name]
-	if !ok || len(labels) != len(t.families[i].Labels) || len(counts) != len(bounds)+1 {
-		panic(fmt.Sprintf("metrics: the histogram %s with %d labels is not in the table", name, len(labels)))
+	if !ok || len(values) != len(t.families[i].Labels) {
+		panic(fmt.Sprintf("metrics: %s with %d labels is not in the table", name, len(values)))
 	}
-	names, values := append(t.families[i].Labels[:len(labels):len(labels)], "le"), labels[:len(labels):len(labels)]
-	total := uint64(0)
-	for b, n := range counts {
-		total += n
-		le := "+Inf"
-		if b < len(bounds) {
-			le = number(bounds[b])
-		}
-		t.put(i, name+"_bucket", names, append(values, le), float64(total))
+	m, key := new(dto.Metric), name
+	for at, value := range values {
+		value = strings.ToValidUTF8(value, "\uFFFD")
+		m.Label = append(m.Label, &dto.LabelPair{Name: &t.families[i].Labels[at], Value: &value})
+		key += "\xff" + value
 	}
-	t.put(i, name+"_sum", names[:len(labels)], labels, sum)
-	t.put(i, name+"_count", names[:len(labels)], labels, float64(total))
+	if t.seen[key] == nil {
+		t.seen[key] = m
+		t.samples[i] = append(t.samples[i], m)
+	}
+	return t.seen[key]
 }
-
-func (t *Text) put(family int, name string, names, values []string, value float64) {
-	var b strings.Builder
-	b.WriteString(name)
-	for i, n := range names {
-		b.WriteByte("{,"[min(i, 1)])
-		b.WriteString(n + `="` + escape.Replace(strings.ToValidUTF8(values[i], "\uFFFD")) + `"`)
-	}
-	if len(names) > 0 {
-		b.WriteByte('}')
-	}
-	key := b.String()
-	if at, ok := t.seen[key]; ok {
-		s := &t.samples[family][at]
-		s.value = max(s.value, value)
-		return
-	}
-	t.seen[key] = len(t.samples[family])
-	t.samples[family] = append(t.samples[family], sample{key, value})
-}
-
-var escape = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
-
-func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
 // String is the text, in the order of the table; what has no sample is left out.
 func (t *Text) String() string {
@@ -107,9 +90,9 @@ func (t *Text) String() string {
 		if len(t.samples[i]) == 0 {
 			continue
 		}
-		fmt.Fprintf(&b, "# HELP %s %s\n# TYPE %s %s\n", f.Name, f.Help, f.Name, f.Type)
-		for _, s := range t.samples[i] {
-			b.WriteString(s.name + " " + number(s.value) + "\n")
+		kind := dto.MetricType(dto.MetricType_value[strings.ToUpper(f.Type)])
+		if _, err := expfmt.MetricFamilyToText(&b, &dto.MetricFamily{Name: &f.Name, Help: &f.Help, Type: &kind, Metric: t.samples[i]}); err != nil {
+			panic(err) // A sample does not have the type that the table gives it.
 		}
 	}
 	return b.String()

@@ -1,5 +1,4 @@
-// Package httppage serves a page.Page with net/http.
-package httppage
+package page
 
 import (
 	"context"
@@ -16,20 +15,19 @@ import (
 	"time"
 
 	"github.com/pires/go-proxyproto"
-
-	"example.org/classicha.git/internal/metrics/page"
 )
 
 // drainLimit is how long the open connections get when the server ends.
 const drainLimit = 200 * time.Millisecond
 
-// Serve is a Server for page.Page.
-func Serve(ctx context.Context, l net.Listener, p *page.Page) error {
+// serve answers the connections of l until l fails or ctx ends.
+func (p *Page) serve(ctx context.Context, l net.Listener) error {
+	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
 	s := &http.Server{
 		Handler:                      http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { answer(ctx, w, r, p) }),
 		DisableGeneralOptionsHandler: true, // It would answer "OPTIONS *" with 200 on the standby too.
-		ReadTimeout:                  page.Timeout, ReadHeaderTimeout: page.Timeout, WriteTimeout: page.Timeout,
-		MaxHeaderBytes: page.MaxRequest,
+		ReadTimeout:                  Timeout, ReadHeaderTimeout: Timeout, WriteTimeout: Timeout,
+		MaxHeaderBytes: MaxRequest,
 		ErrorLog:       log.New(io.Discard, "", 0), // clients must not be able to fill the log
 	}
 	s.SetKeepAlivesEnabled(false)
@@ -45,13 +43,13 @@ func Serve(ctx context.Context, l net.Listener, p *page.Page) error {
 	}()
 	// A load balancer may begin its checks with a header of the PROXY protocol, which is skipped.
 	ignore := func(proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) { return proxyproto.IGNORE, nil }
-	return s.Serve(&proxyproto.Listener{Listener: l, ConnPolicy: ignore, ReadHeaderTimeout: page.Timeout})
+	return s.Serve(&proxyproto.Listener{Listener: l, ConnPolicy: ignore, ReadHeaderTimeout: Timeout})
 }
 
 // answer never redirects, as http.ServeMux would, because a load balancer takes that for a healthy server.
-func answer(ctx context.Context, w http.ResponseWriter, r *http.Request, p *page.Page) {
+func answer(ctx context.Context, w http.ResponseWriter, r *http.Request, p *Page) {
 	w.Header().Set("Cache-Control", "no-store")
-	name, contentType := path.Clean("/"+r.URL.Path), page.ContentType
+	name, contentType := path.Clean("/"+r.URL.Path), ContentType
 	switch group, isCheck := strings.CutPrefix(name+"/", "/active/"); {
 	case isCheck && p.Active != nil:
 		from, _ := netip.ParseAddrPort(r.RemoteAddr)
@@ -65,7 +63,7 @@ func answer(ctx context.Context, w http.ResponseWriter, r *http.Request, p *page
 		return
 	case name == "/" && p.Index != nil:
 		p, contentType = p.Index, "text/html; charset=utf-8"
-	case name != page.Path:
+	case name != Path:
 		http.NotFound(w, r)
 		return
 	}

@@ -1,4 +1,4 @@
-package httppage
+package page
 
 import (
 	"context"
@@ -10,14 +10,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"example.org/classicha.git/internal/metrics/page"
 	"example.org/classicha.git/internal/testkit"
 )
 
 // serve runs a page until the test ends, and returns when it accepts connections.
-func serve(t *testing.T, p *page.Page) {
+func serve(t *testing.T, p *Page) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -55,43 +55,40 @@ func fetch(t *testing.T, method, url string) (status int, body string) {
 // If clients had to wait for a turn, these would hold the scraper up for many minutes.
 func TestIdleAndSlowClientsDoNotStarveAScraper(t *testing.T) {
 	big := strings.Repeat("# a line of no meaning\n", 1<<19) // more than a socket holds
-	for name, p := range map[string]*page.Page{"net/http": {Server: Serve}, "minimal": {}} {
-		t.Run(name, func(t *testing.T) {
-			p.Text = func(context.Context) string { return big }
-			serve(t, p)
-			for i := range 300 {
-				c, err := net.Dial("tcp", p.Address)
-				if err != nil {
-					t.Fatal(err)
-				}
-				defer func() { _ = c.Close() }()
-				switch {
-				case i%20 == 0:
-					_, _ = io.WriteString(c, "GET /metrics HTTP/1.0\r\n\r\n") // and never reads
-				case i%2 == 0:
-					_, _ = io.WriteString(c, "GET /met")
-				}
-			}
-			if status, body := fetch(t, "GET", "http://"+p.Address+page.Path); status != http.StatusOK || body != big {
-				t.Errorf("status %d with %d of %d bytes", status, len(body), len(big))
-			}
-		})
+	p := &Page{Text: func(context.Context) string { return big }}
+	serve(t, p)
+	for i := range 300 {
+		c, err := net.Dial("tcp", p.Address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = c.Close() }()
+		switch {
+		case i%20 == 0:
+			_, _ = io.WriteString(c, "GET /metrics HTTP/1.0\r\n\r\n") // and never reads
+		case i%2 == 0:
+			_, _ = io.WriteString(c, "GET /met")
+		}
+	}
+	if status, body := fetch(t, "GET", "http://"+p.Address+Path); status != http.StatusOK || body != big {
+		t.Errorf("status %d with %d of %d bytes", status, len(body), len(big))
 	}
 }
 
 func TestOnlyTheMetricsCanBeRead(t *testing.T) {
-	p := &page.Page{Server: Serve, Text: func(context.Context) string { return "x_up 1\n" }}
+	p := &Page{Text: func(context.Context) string { return "x_up 1\n" }}
 	serve(t, p)
-	for request, want := range map[string]int{"GET /metrics?x=y": 200, "HEAD /metrics": 200, "GET /": 404, "POST /metrics": 405} {
+	for request, want := range map[string]int{"GET /metrics?x=y": 200, "HEAD /metrics": 200, "GET /": 404, "POST /metrics": 405,
+		"GET /active/web": 404, "GET /metrics/../../etc/ha.d/authkeys": 404, "HEAD /metrics?" + strings.Repeat("x", 2*MaxRequest): 431} {
 		method, path, _ := strings.Cut(request, " ")
 		if status, _ := fetch(t, method, "http://"+p.Address+path); status != want {
-			t.Errorf("%s: status %d, want %d", request, status, want)
+			t.Errorf("%.60s: status %d, want %d", request, status, want)
 		}
 	}
 }
 
 func TestHealthChecksAsBalancersSendThem(t *testing.T) {
-	p := &page.Page{Server: Serve, Text: func(context.Context) string { return "" }, Active: func(group string, from netip.AddrPort, to netip.Addr) (string, bool) {
+	p := &Page{Text: func(context.Context) string { return "" }, Active: func(group string, from netip.AddrPort, to netip.Addr) (string, bool) {
 		return "", group == "web" && from.Addr().IsLoopback() && to.IsLoopback()
 	}}
 	serve(t, p)
@@ -112,4 +109,18 @@ func TestHealthChecksAsBalancersSendThem(t *testing.T) {
 		}
 		_ = conn.Close()
 	}
+}
+
+func TestClientsShareOneText(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		made := 0
+		p := &Page{Text: func(context.Context) string { made++; return "" }}
+		for range 3 {
+			p.Current(t.Context())
+			time.Sleep(fresh * 2 / 3)
+		}
+		if made != 2 {
+			t.Errorf("the text was made %d times, want 2", made)
+		}
+	})
 }

@@ -20,7 +20,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/internal/metrics/httppage"
 	"example.org/classicha.git/internal/metrics/page"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/proc"
@@ -169,7 +168,7 @@ func (s *standIn) run() error {
 		defer end()
 		s.watch(ctx)
 	}()
-	served := page.Page{Server: httppage.Serve, Active: s.active, Log: func(bool, string) {},
+	served := page.Page{Active: s.active, Log: func(bool, string) {},
 		Listen: func(context.Context) (net.Listener, error) { return net.FileListener(port) },
 		Text:   func(context.Context) string { return metrics.Down() }}
 	served.Serve(ctx)

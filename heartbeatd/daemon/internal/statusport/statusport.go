@@ -23,7 +23,6 @@ import (
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/hlog"
-	"example.org/classicha.git/internal/metrics/httppage"
 	"example.org/classicha.git/internal/metrics/page"
 )
 
@@ -73,7 +72,7 @@ func (p *Port) Start(metrics, index func(context.Context) string) {
 		return
 	}
 	views := nextView{ask: p.View}
-	served := page.Page{Address: p.Conf.Ext.Metrics, Listen: p.listen, Server: httppage.Serve, Text: metrics, Index: &page.Page{Text: index},
+	served := page.Page{Address: p.Conf.Ext.Metrics, Listen: p.listen, Text: metrics, Index: &page.Page{Text: index},
 		Active: func(group string, from netip.AddrPort, to netip.Addr) (string, bool) {
 			p.checks.Add(1)
 			p.balancer.checked(from, to)
