@@ -270,7 +270,7 @@ func inTheWay(v cluster.View, g cluster.GroupView) (why []string) {
 			add("%s", m.String())
 		}
 	}
-	if text := proof.OtherVersion(&v, g, v.Node); text != "" {
+	if text := proof.ObjectionTo(&v, g, v.Node).Reason; text != "" {
 		add("%s", text)
 	}
 	for _, f := range v.Drift {

@@ -91,20 +91,15 @@ func (s switchover) refusal(v cluster.View, what string) string {
 
 // unfitTarget refuses to move a working group if every node that could get it is known to be unfit, or would lack its data.
 func (s switchover) unfitTarget(v *cluster.View, g cluster.GroupView) (why string) {
-	if why := proof.Unmirrored(v, g); why != "" {
-		return fmt.Sprintf("group %s stays on %s: %s; use --force to switch over without that data", g.Label(), g.Owner, why)
-	}
 	for _, n := range v.Nodes {
 		if n.Status != "active" || (n.Name == v.Node) != s.toThisNode {
 			continue
 		}
-		reason := proof.OtherVersion(v, g, n.Name)
-		if i := slices.IndexFunc(g.Unfit, func(u cluster.UnfitView) bool { return u.Node == n.Name }); i >= 0 {
-			reason = g.Unfit[i].Reason
-		} else if reason == "" {
+		err := proof.ObjectionTo(v, g, n.Name).Refusal(g)
+		if err == nil {
 			return ""
 		}
-		why = fmt.Sprintf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, reason)
+		why = err.Error()
 	}
 	return why
 }

@@ -127,21 +127,19 @@ func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool
 			return fmt.Errorf(`group %s cannot move, because the mirror %s is not connected and its disk on %s is %s; see "hb status"`, g.Label(), m.Name, target, disk)
 		}
 	}
-	for _, u := range g.Unfit {
-		if u.Node == target && !force && isHealthy(g) && g.Owner != target {
-			return fmt.Errorf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, u.Reason)
-		}
-	}
 	for _, o := range v.Groups {
 		moves := o.Home == g.Home && (o.Key == g.Key || v.Failover == cluster.FailoverPerNode)
-		if why := proof.Unmirrored(&v, o); why != "" && moves && !force && g.Owner != target {
-			return fmt.Errorf("group %s stays on %s: %s; see \"hb status\", or use --force to switch over without that data", g.Label(), g.Owner, why)
+		if !moves || force || g.Owner == target {
+			continue
 		}
-		if why := proof.OtherVersion(&v, o, target); why != "" && moves && !force {
-			return fmt.Errorf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, why)
+		if !isHealthy(g) || o.Key != g.Key { // Even an unfit node may be better for a group that does not work.
+			o.Unfit = nil
 		}
-		if why := v.FailedDrill(o, target); why != "" && moves && !force && isHealthy(g) && g.Owner != target {
-			return fmt.Errorf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, why)
+		if why := v.FailedDrill(o, target); why != "" && isHealthy(g) {
+			o.Unfit = append(slices.Clone(o.Unfit), cluster.UnfitView{Node: target, Reason: why})
+		}
+		if err := proof.ObjectionTo(&v, o, target).Refusal(g); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -1,0 +1,35 @@
+package proof
+
+import (
+	"cmp"
+	"fmt"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+)
+
+// Objection is a known reason against a switchover. The operator can override it, and no failover depends on it.
+type Objection struct {
+	Reason string // This is empty if there is no objection.
+	forced string // This says what --force accepts.
+}
+
+// ObjectionTo returns the most serious objection to a switchover of a group to another node.
+func ObjectionTo(v *cluster.View, g cluster.GroupView, target string) Objection {
+	if why := Unmirrored(v, g); why != "" {
+		return Objection{why, "without that data"}
+	}
+	for _, u := range g.Unfit {
+		if u.Node == target {
+			return Objection{cmp.Or(u.Reason, target+" cannot run it"), "anyway"}
+		}
+	}
+	return Objection{OtherVersion(v, g, target), "anyway"}
+}
+
+// Refusal returns the error of a command that has --force, or nil.
+func (o Objection) Refusal(g cluster.GroupView) error {
+	if o.Reason == "" {
+		return nil
+	}
+	return fmt.Errorf("group %s stays on %s: %s; use --force to switch over %s", g.Label(), g.Owner, o.Reason, o.forced)
+}
