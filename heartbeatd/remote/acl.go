@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
 	"golang.org/x/sys/unix"
 )
 
@@ -69,7 +70,7 @@ func modeWithoutACL(name string, mode fs.FileMode) fs.FileMode {
 // It also adds the checks that the peer can set them.
 func (p *Plan) aclArgument(s *planScript, name string) string {
 	if saved, ok := p.contents[name]; ok {
-		return Quote(saved.ACL)
+		return shellescape.Quote(saved.ACL)
 	}
 	var words []string
 	for _, kind := range [][2]string{{accessACL, ""}, {defaultACL, "d:"}} {
@@ -82,7 +83,7 @@ func (p *Plan) aclArgument(s *planScript, name string) string {
 	if len(words) > 0 && !strings.HasPrefix(words[0], "u:") { // A directory has only a default ACL. chmod sets these entries afterwards.
 		words = append(words, "u::7,g::0,o::0")
 	}
-	argument := Quote(strings.Join(words, ","))
+	argument := shellescape.Quote(strings.Join(words, ","))
 	if len(words) > 0 {
 		s.verify = append(s.verify, "acl_possible "+argument+" "+shown(name))
 	}

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
@@ -32,7 +34,7 @@ func (s *Shell) Contents(ctx context.Context, host string, paths []string) ([]ma
 func (s *Shell) contents(ctx context.Context, host string, paths []string) ([]manifest.Content, map[string]detail, error) {
 	script := contentFunction
 	for _, name := range paths {
-		script += "content " + Quote(name) + "\n"
+		script += "content " + shellescape.Quote(name) + "\n"
 	}
 	parts, err := s.runOn(ctx, host, script, Patience)
 	if err != nil {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
@@ -225,7 +227,7 @@ func (u Update) script(more planScript) string {
 		if !existed {
 			o = &File{Path: f.Path}
 		}
-		name, path, prefix := Quote(d.Name), Quote(o.Path), "''"
+		name, path, prefix := shellescape.Quote(d.Name), shellescape.Quote(o.Path), "''"
 		if u.NoBackup || existed && drbdReads(dir, o.Path+".20000101-000000") {
 			ready, prefix = append(ready, "backups"), `"$backup"`
 		}
@@ -243,11 +245,11 @@ func (u Update) script(more planScript) string {
 			mode = 0o600
 		}
 		if u.Exact {
-			write = append(write, `mkdir -p "$stage"/`+Quote(filepath.Dir(d.Name)))
+			write = append(write, `mkdir -p "$stage"/`+shellescape.Quote(filepath.Dir(d.Name)))
 			ready = append(ready, "ready_as_before "+name+" "+path+" "+exactModes(*f))
 		} else {
 			data = f.For(*o)
-			access := fmt.Sprintf("%s %03o %s", path, mode, Quote(groupName(f.GID)))
+			access := fmt.Sprintf("%s %03o %s", path, mode, shellescape.Quote(groupName(f.GID)))
 			ready, guard = append(ready, "ready "+name+" "+access), append(guard, "guard "+access)
 		}
 		drbd = drbd || strings.HasPrefix(d.Name, "drbd")
@@ -255,7 +257,7 @@ func (u Update) script(more planScript) string {
 		steps = append(steps, turn)
 		guard = append(guard, "fresh "+path+`; sync -f "${at%/*}/" 2>/dev/null`)
 	}
-	etc := Quote(filepath.Dir(dir))
+	etc := shellescape.Quote(filepath.Dir(dir))
 	var before, after []string
 	if len(same) > 0 && !u.Exact {
 		write = slices.Insert(write, 0, // The check sees a whole directory.
@@ -272,10 +274,10 @@ func (u Update) script(more planScript) string {
 	}
 	return strings.Join(slices.Concat([]string{
 		"umask 077",
-		"dir=" + Quote(dir),
-		"again=" + Quote(u.Again) + " lock=" + Quote(u.Lock),
+		"dir=" + shellescape.Quote(dir),
+		"again=" + shellescape.Quote(u.Again) + " lock=" + shellescape.Quote(u.Lock),
 		`[ -z "$lock" ] || ! { mkdir -p "${lock%/*}" && true >>"$lock"; } 2>/dev/null || { exec 8>>"$lock"; flock -s 8; }`,
-		"state=" + Quote(samefiles.Spec{Dir: dir}.System(config.StateDir)),
+		"state=" + shellescape.Quote(samefiles.Spec{Dir: dir}.System(config.StateDir)),
 		"stage=$dir/.ha_propagate-$$",
 		"date=$(date +%Y%m%d-%H%M%S) backup=",
 		copyFunctions, planFunctions,

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"al.essio.dev/pkg/shellescape"
 )
 
 // Facts are what one node says of itself, for a comparison.
@@ -39,9 +41,9 @@ type Script struct {
 // factsScript asks for them. names are those of scripts in haresources.
 func factsScript(dir string, names []string, check string) string {
 	var b strings.Builder
-	b.WriteString("dir=" + Quote(dir) + "\ncheck=" + Quote(check) + factsText)
+	b.WriteString("dir=" + shellescape.Quote(dir) + "\ncheck=" + shellescape.Quote(check) + factsText)
 	for _, n := range names {
-		fmt.Fprintf(&b, "script %s\n", Quote(n))
+		fmt.Fprintf(&b, "script %s\n", shellescape.Quote(n))
 	}
 	b.WriteString(readScript(dir))
 	b.WriteString("say late; date +%s\n")

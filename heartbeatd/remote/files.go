@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/internal/infile"
@@ -134,17 +136,17 @@ func readScript(dir string) string {
 }
 `)
 	b.WriteString("say devices; sed -n 's/:.*//p' /proc/net/dev; for d in " + devicePatterns + `; do [ ! -e "$d" ] || echo "$d"; done` + "\n")
-	fmt.Fprintf(&b, "[ -d %s ] || say missing\n", Quote(dir))
+	fmt.Fprintf(&b, "[ -d %s ] || say missing\n", shellescape.Quote(dir))
 	for _, n := range names {
-		fmt.Fprintf(&b, "show %s %s\n", n, Quote(filepath.Join(dir, n)))
+		fmt.Fprintf(&b, "show %s %s\n", n, shellescape.Quote(filepath.Join(dir, n)))
 	}
 	const showAll = "cd %s 2>/dev/null && for f in %s; do\n\tcase $f in *'\n'*) ;; *) show \"%s$f\" \"$f\" ;; esac\ndone\n"
-	fmt.Fprintf(&b, "("+showAll+")\n", Quote(dir), fenceSecrets, "")
+	fmt.Fprintf(&b, "("+showAll+")\n", shellescape.Quote(dir), fenceSecrets, "")
 	etc := filepath.Dir(dir)
 	for _, n := range samefiles.DRBDMainFiles() {
-		fmt.Fprintf(&b, "show %s %s\n", n, Quote(filepath.Join(etc, n)))
+		fmt.Fprintf(&b, "show %s %s\n", n, shellescape.Quote(filepath.Join(etc, n)))
 	}
-	fmt.Fprintf(&b, showAll, Quote(filepath.Join(etc, "drbd.d")), strings.Join(drbdFiles, " "), "drbd.d/")
+	fmt.Fprintf(&b, showAll, shellescape.Quote(filepath.Join(etc, "drbd.d")), strings.Join(drbdFiles, " "), "drbd.d/")
 	return b.String()
 }
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
@@ -71,7 +73,7 @@ const listedFields = 9
 
 // list examines the roots on host. It does not enter the mount points of tree, nor those of the peer's DRBD devices.
 func (s *Shell) list(ctx context.Context, host string, tree *samefiles.Tree, ours *manifest.Manifest) (*listing, error) {
-	parts, err := s.Run(ctx, host, surveyScript+"say ucast; grep -asi '^[[:space:]]*ucast' "+Quote(path.Join(tree.Spec.Dir, config.HACfName))+" || :\n")
+	parts, err := s.Run(ctx, host, surveyScript+"say ucast; grep -asi '^[[:space:]]*ucast' "+shellescape.Quote(path.Join(tree.Spec.Dir, config.HACfName))+" || :\n")
 	if err != nil {
 		return nil, err
 	}
@@ -95,10 +97,10 @@ var findLiteral = strings.NewReplacer(`\`, `\\`, `[`, `\[`, `*`, `\*`, `?`, `\?`
 func listScript(ours *manifest.Manifest, mounts []string) string {
 	cases, prunes := "", "-false"
 	for _, dir := range mounts {
-		cases += "\t" + Quote(dir+"/") + "*) return 0 ;;\n"
+		cases += "\t" + shellescape.Quote(dir+"/") + "*) return 0 ;;\n"
 	}
 	for _, name := range slices.Concat(mounts, slices.DeleteFunc(slices.Clone(ours.Excluded), manifest.HasWildcard)) {
-		prunes += " -o -path " + Quote(findLiteral.Replace(name))
+		prunes += " -o -path " + shellescape.Quote(findLiteral.Replace(name))
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "most=%d largest=%d\n", 2*manifest.MaxEntries, samefiles.MaxFileSize+1)
@@ -106,7 +108,7 @@ func listScript(ours *manifest.Manifest, mounts []string) string {
 	fmt.Fprintf(&b, "walk() { find \"$at\" \\( %s \\) -prune \"$@\"; }\n%s", prunes, listFunctions)
 	for _, pattern := range ours.Roots {
 		// In the C locale a ? would match one byte of a character, so the shell gets * and read filters the result.
-		b.WriteString("list " + strings.NewReplacer("*", "'*'", "?", "'*'").Replace(Quote(pattern)) + "\n")
+		b.WriteString("list " + strings.NewReplacer("*", "'*'", "?", "'*'").Replace(shellescape.Quote(pattern)) + "\n")
 	}
 	return b.String()
 }
@@ -115,7 +117,7 @@ func targetScript(tree *samefiles.Tree) string {
 	var b strings.Builder
 	for _, f := range tree.Files {
 		if f.Target.Kind != 0 {
-			fmt.Fprintf(&b, "target %s %s %s\n", Quote(f.Path), Quote(f.LeadsTo), Quote(f.Target.Sum))
+			fmt.Fprintf(&b, "target %s %s %s\n", shellescape.Quote(f.Path), shellescape.Quote(f.LeadsTo), shellescape.Quote(f.Target.Sum))
 		}
 	}
 	return b.String()

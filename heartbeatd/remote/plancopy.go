@@ -9,6 +9,8 @@ import (
 	"slices"
 	"syscall"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
@@ -88,7 +90,7 @@ func (p *Plan) script(again string) (s planScript, err error) {
 	s.verify = p.verifyLines(changed)
 	for _, d := range slices.Backward(p.all) { // A directory comes after its contents.
 		if d.Theirs != nil {
-			s.prepare = append(s.prepare, fmt.Sprintf("keep %s %s", Quote(d.Path), shown(d.Path)))
+			s.prepare = append(s.prepare, fmt.Sprintf("keep %s %s", shellescape.Quote(d.Path), shown(d.Path)))
 			s.steps = append(s.steps, removal(d)...)
 		}
 	}
@@ -122,13 +124,13 @@ func (p *Plan) systemdReads(name string) bool {
 }
 
 // shown is a path as an argument for a message of the script.
-func shown(name string) string { return Quote(manifest.Printable(name)) }
+func shown(name string) string { return shellescape.Quote(manifest.Printable(name)) }
 
 func (p *Plan) verifyLines(changed map[string]manifest.Difference) (lines []string) {
 	accounts := map[string]string{} // the arguments of the function account, with the first file that needs them
 	for _, d := range slices.Backward(p.all) {
 		if e := d.Ours; e != nil {
-			accounts["passwd user "+Quote(e.User)], accounts["group group "+Quote(e.Group)] = d.Path, d.Path
+			accounts["passwd user "+shellescape.Quote(e.User)], accounts["group group "+shellescape.Quote(e.Group)] = d.Path, d.Path
 		}
 		version := p.theirs.details[d.Path].version
 		if parent, isNew := changed[path.Dir(d.Path)]; isNew && (parent.Theirs == nil || parent.Theirs.Kind != manifest.Dir) {
@@ -136,7 +138,7 @@ func (p *Plan) verifyLines(changed map[string]manifest.Difference) (lines []stri
 		} else if d.Theirs != nil && d.Theirs.Kind == manifest.Dir {
 			version = "d"
 		}
-		lines = append(lines, fmt.Sprintf("unchanged %s %s %s", Quote(d.Path), Quote(version), shown(d.Path)))
+		lines = append(lines, fmt.Sprintf("unchanged %s %s %s", shellescape.Quote(d.Path), shellescape.Quote(version), shown(d.Path)))
 	}
 	for _, arguments := range slices.Sorted(maps.Keys(accounts)) {
 		lines = append(lines, "account "+arguments+" "+shown(accounts[arguments]))
@@ -146,7 +148,7 @@ func (p *Plan) verifyLines(changed map[string]manifest.Difference) (lines []stri
 
 // removal returns the step that takes the peer's entry away, unless a rename replaces it or it stays a directory.
 func removal(d manifest.Difference) []step {
-	name, wasDir, isDir := Quote(d.Path), d.Theirs.Kind == manifest.Dir, d.Ours != nil && d.Ours.Kind == manifest.Dir
+	name, wasDir, isDir := shellescape.Quote(d.Path), d.Theirs.Kind == manifest.Dir, d.Ours != nil && d.Ours.Kind == manifest.Dir
 	switch {
 	case wasDir && d.Ours == nil: // It may still hold a file that is not compared.
 		return []step{{d.Path, "rmdir --ignore-fail-on-non-empty " + name, "restore_directory " + name}}
@@ -159,7 +161,7 @@ func removal(d manifest.Difference) []step {
 }
 
 func directoryLine(name, owner string, mode uint32, acl string) string {
-	return fmt.Sprintf("directory %s %s 0%04o %s", Quote(name), Quote(owner), mode, acl) // With five digits chmod also clears set-group-ID.
+	return fmt.Sprintf("directory %s %s 0%04o %s", shellescape.Quote(name), shellescape.Quote(owner), mode, acl) // With five digits chmod also clears set-group-ID.
 }
 
 // addParents creates the directories above a new entry that the peer may lack, with the owners and modes that they have here.
@@ -175,21 +177,21 @@ func (p *Plan) addParents(s *planScript, dir string, changed map[string]manifest
 	}
 	st := info.Sys().(*syscall.Stat_t)
 	user, group := p.services.scanner.Owner(st.Uid, st.Gid)
-	exists := "[ -d " + Quote(dir) + " ] || "
+	exists := "[ -d " + shellescape.Quote(dir) + " ] || "
 	var checks planScript
 	acl := p.aclArgument(&checks, dir)
 	for _, line := range checks.verify {
 		s.verify = append(s.verify, exists+line)
 	}
-	s.verify = append(s.verify, fmt.Sprintf("%s{ account passwd user %s %s; account group group %s %[3]s; }", exists, Quote(user), shown(dir), Quote(group)))
+	s.verify = append(s.verify, fmt.Sprintf("%s{ account passwd user %s %s; account group group %s %[3]s; }", exists, shellescape.Quote(user), shown(dir), shellescape.Quote(group)))
 	s.steps = append(s.steps, step{dir, exists + directoryLine(dir, user+":"+group, st.Mode&0o7777, acl), ":"})
 }
 
 // addCreation gives the peer our entry.
 func (p *Plan) addCreation(s *planScript, number int, d manifest.Difference, changed map[string]manifest.Difference) error {
-	e, name := d.Ours, Quote(d.Path)
+	e, name := d.Ours, shellescape.Quote(d.Path)
 	owner, wasDir := e.User+":"+e.Group, d.Theirs != nil && d.Theirs.Kind == manifest.Dir
-	s.after = append(s.after, "relabel "+name, "sync -f "+Quote(path.Dir(d.Path))+" 2>/dev/null")
+	s.after = append(s.after, "relabel "+name, "sync -f "+shellescape.Quote(path.Dir(d.Path))+" 2>/dev/null")
 	acl := "''"
 	if e.Kind != manifest.Link {
 		acl = p.aclArgument(s, d.Path)
@@ -215,7 +217,7 @@ func (p *Plan) addCreation(s *planScript, number int, d manifest.Difference, cha
 	}
 	ready := fmt.Sprintf("ready%d", number)
 	s.prepare = append(s.prepare, write,
-		fmt.Sprintf("prepared %s %04o %s %s %d %s %s; %s=$ready", Quote(owner), e.Mode, e.Sum, Quote(near), number, shown(d.Path), acl, ready))
+		fmt.Sprintf("prepared %s %04o %s %s %d %s %s; %s=$ready", shellescape.Quote(owner), e.Mode, e.Sum, shellescape.Quote(near), number, shown(d.Path), acl, ready))
 	s.clean = append(s.clean, fmt.Sprintf(`[ -z "$%s" ] || rm -f "$%[1]s"`, ready))
 	undo := "rm -f " + name
 	if d.Theirs != nil && !wasDir {
@@ -241,7 +243,7 @@ func (p *Plan) writeLine(e *manifest.Entry) (string, error) {
 	case err != nil || sha256Hex(data) != e.Sum:
 		return "", errors.New(manifest.Printable(e.Path) + " was changed on this node after the comparison")
 	case e.Kind == manifest.Link:
-		return "ln -s -- " + Quote(string(data)) + ` "$stage/.next"`, nil
+		return "ln -s -- " + shellescape.Quote(string(data)) + ` "$stage/.next"`, nil
 	}
 	return "{\n" + Print(data) + "\n} >\"$stage/.next\"", nil
 }

@@ -5,9 +5,6 @@ import (
 	"strings"
 )
 
-// Quote makes one word of the shell of s, whatever is in it.
-func Quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
-
 // printed is how much one printf gets: where it is no part of the shell, a command line has a limit.
 const printed = 8 << 10
 

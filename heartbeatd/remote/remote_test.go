@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
 
@@ -26,7 +28,7 @@ func TestPrint(t *testing.T) {
 			args = append(args, "sh")
 		}
 		cmd := exec.Command(args[0], args[1:]...)
-		cmd.Stdin = strings.NewReader("{\n" + Print(all) + "\nprintf %s " + Quote(name) + "\n}")
+		cmd.Stdin = strings.NewReader("{\n" + Print(all) + "\nprintf %s " + shellescape.Quote(name) + "\n}")
 		out, err := cmd.Output()
 		if err != nil || string(out) != string(all)+name {
 			t.Errorf("%s: %v, %d bytes, want %d", sh, err, len(out), len(all)+len(name))

@@ -3,7 +3,7 @@
 // The other node needs no program of ours, only ssh, sh and the small tools of every Unix: it may run Heartbeat 3.0.6.
 // A script goes there on standard input, and begins to act when all of it has arrived. What it has to say stands
 // between lines with a number that nobody can guess, so that greetings of a login do no harm. A name or a text in a
-// script is always quoted: see Quote and Print.
+// script is always quoted: see shellescape.Quote and Print.
 package remote
 
 import (

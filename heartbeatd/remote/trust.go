@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"al.essio.dev/pkg/shellescape"
 )
 
 // Machine is a host that a Shell has reached.
@@ -26,7 +28,7 @@ func (s *Shell) Trust(ctx context.Context, from, to Machine) error {
 		r.login = login(cmp.Or(to.Host, from.Host))
 	}
 	run := func(m Machine, script string) (string, error) {
-		out, code, err := s.Exec(ctx, m.Host, "name="+Quote(to.Name)+" account="+Quote(r.account())+trustFunctions+script, Patience)
+		out, code, err := s.Exec(ctx, m.Host, "name="+shellescape.Quote(to.Name)+" account="+shellescape.Quote(r.account())+trustFunctions+script, Patience)
 		if err == nil && code != 0 {
 			err = fmt.Errorf("ssh from %s to %s cannot be set up on %s: %s", from.Name, to.Name, m.Name, strings.TrimSpace(out))
 		}
@@ -50,7 +52,7 @@ ssh-keygen -y -P '' -f id_ed25519 2>/dev/null || cat id_ed25519.pub`)
 	}
 	key = fromNetworks(addresses) + key
 	// The account writes its own file, because root must not follow links in a directory that the account controls.
-	hostKeys, err := run(to, `runuser -u "$account" -- sh -c `+Quote(trustFunctions+`enter "$1"; append authorized_keys "$2"`)+` sh "$account" `+Quote(key)+`
+	hostKeys, err := run(to, `runuser -u "$account" -- sh -c `+shellescape.Quote(trustFunctions+`enter "$1"; append authorized_keys "$2"`)+` sh "$account" `+shellescape.Quote(key)+`
 cut -d' ' -f1,2 /etc/ssh/ssh_host_*_key.pub`)
 	if err != nil {
 		return err
@@ -62,9 +64,9 @@ cut -d' ' -f1,2 /etc/ssh/ssh_host_*_key.pub`)
 			port = ports[0]
 		}
 	}
-	_, err = run(from, "port="+Quote(port)+`
+	_, err = run(from, "port="+shellescape.Quote(port)+`
 enter root
-printf '%s\n' `+Quote(hostKeys)+` | while read -r key; do append known_hosts "$name $key"; done
+printf '%s\n' `+shellescape.Quote(hostKeys)+` | while read -r key; do append known_hosts "$name $key"; done
 if [ "$account" != root ] && configured user root; then configure User "$account"; fi
 if [ "$port" != 22 ] && configured port 22; then configure Port "$port"; fi`)
 	return err

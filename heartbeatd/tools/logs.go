@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -111,11 +112,11 @@ func (l *Logs) usual(ha *config.HA) (files []string) {
 func (l *Logs) Of(ctx context.Context, shell *remote.Shell, host string, ha *config.HA) error {
 	var script strings.Builder
 	script.WriteString("say name; uname -n\nsay zone; date +%z\n")
-	fragments := remote.Quote(strings.Join(timeline.Fragments(), "\n"))
+	fragments := shellescape.Quote(strings.Join(timeline.Fragments(), "\n"))
 	for _, f := range l.usual(ha) {
 		// One line more than the limit shows that older lines are missing. The empty line shows that the log exists.
 		fmt.Fprintf(&script, "say log; [ ! -r %[1]s ] || { grep -a -E '%[2]s' %[1]s | grep -a -F -e %[3]s | tail -n %[4]d; echo; }\n",
-			remote.Quote(f), bytes.Join(ofCluster, []byte("|")), fragments, maxLogLines+1)
+			shellescape.Quote(f), bytes.Join(ofCluster, []byte("|")), fragments, maxLogLines+1)
 	}
 	parts, err := shell.Run(ctx, host, script.String())
 	if err != nil {

@@ -13,16 +13,13 @@ import (
 // checkFstab reports what the boot would mount although only the cluster may mount it.
 func (a *audit) checkFstab() {
 	text, _ := a.read("/etc/fstab")
-	number := 0
-	for line := range strings.Lines(text) {
-		number++
-		fields := append(splitWords(line), "", "", "", "")
-		if !path.IsAbs(fields[1]) || hasOption(fields[3], "noauto") && !hasOption(fields[3], "x-systemd.automount") {
+	for _, e := range catalog.Fstab(text) {
+		if e.Has("noauto") && !e.Has("x-systemd.automount") {
 			continue
 		}
-		if owner, ok := a.managedMount(a.device(fields[0]), a.resolve(fields[1]).path); ok {
+		if owner, ok := a.managedMount(a.device(e.Source), a.resolve(e.Dir).path); ok {
 			a.add(config.Fail, owner.Pos, "remove the line from /etc/fstab, or give it the option noauto and no automount",
-				"line %d of /etc/fstab mounts %s on %s at boot on %s, even if the group runs on another node", number, fields[0], fields[1], a.Name)
+				"line %d of /etc/fstab mounts %s on %s at boot on %s, even if the group runs on another node", e.Number, e.Source, e.Dir, a.Name)
 		}
 	}
 }

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/agents/vm"
-	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // checkGuest examines a libvirt guest on this node. Only the active node can read the guest's definition.
@@ -64,7 +65,7 @@ func (n Node) libvirt() vm.Node {
 	return vm.Node{Name: n.Name, Run: func(_ context.Context, words ...string) (string, error) {
 		script := ""
 		for _, w := range words {
-			script += remote.Quote(w) + " "
+			script += shellescape.Quote(w) + " "
 		}
 		out, err := n.Run(script + "</dev/null 2>&1 && echo :succeeded; :")
 		out, ok := strings.CutSuffix(strings.TrimSpace(out), ":succeeded")

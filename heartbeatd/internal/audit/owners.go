@@ -6,9 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -60,7 +61,7 @@ func (a *audit) compareGroupOwners(group int, nodes [2]Node) error {
 	script := walkScript
 	for _, f := range a.filesystems {
 		if f.group == group && f.moves() && !f.bind && !f.Spec().FS.IsShared() {
-			dirs, script = append(dirs, f.dir), script+"walk "+remote.Quote(f.dir)+"\n"
+			dirs, script = append(dirs, f.dir), script+"walk "+shellescape.Quote(f.dir)+"\n"
 		}
 	}
 	if len(dirs) == 0 {
@@ -131,7 +132,7 @@ func lookUp(nodes [2]Node, database string, keys []string) (known [2]accounts, n
 		}
 		script := "getent " + database + " --"
 		for _, key := range keys {
-			script += " " + remote.Quote(key)
+			script += " " + shellescape.Quote(key)
 		}
 		found := map[string]bool{}
 		for i, n := range nodes {

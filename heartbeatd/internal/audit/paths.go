@@ -36,10 +36,6 @@ func (a *audit) findFilesystems() {
 	}
 }
 
-func hasOption(options string, names ...string) bool {
-	return slices.ContainsFunc(strings.Split(options, ","), func(o string) bool { return slices.Contains(names, o) })
-}
-
 // within reports whether name is dir or lies below it.
 func within(name, dir string) bool {
 	return name == dir || strings.HasPrefix(name, strings.TrimSuffix(dir, "/")+"/")

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/aymanbagabas/go-udiff/lcs"
+
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/fence"
 )
@@ -83,40 +85,14 @@ func redacted(changes []Change, name string, texts ...string) []Change {
 	return changes
 }
 
-// diff is the shortest way from a to b, in the order of the lines.
+// diff lists the removed and the added lines, in the order of the files.
 func diff(a, b []string) (out []Change) {
-	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
-		a, b = a[1:], b[1:]
-	}
-	for len(a) > 0 && len(b) > 0 && a[len(a)-1] == b[len(b)-1] {
-		a, b = a[:len(a)-1], b[:len(b)-1]
-	}
-	const most = 4000 // lines; beyond that the table is too large, and nobody reads the result
-	if len(a) > most || len(b) > most {
-		return []Change{{Comes: true, Text: "(too many lines differ to list them)"}}
-	}
-	// common[i][j]: how many lines a[i:] and b[j:] share
-	common := make([][]int, len(a)+1)
-	for i := range common {
-		common[i] = make([]int, len(b)+1)
-	}
-	for i := len(a) - 1; i >= 0; i-- {
-		for j := len(b) - 1; j >= 0; j-- {
-			if common[i][j] = max(common[i+1][j], common[i][j+1]); a[i] == b[j] {
-				common[i][j] = common[i+1][j+1] + 1
-			}
+	for _, d := range lcs.DiffLines(a, b) {
+		for _, line := range a[d.Start:d.End] {
+			out = append(out, Change{Text: line})
 		}
-	}
-	for i, j := 0, 0; i < len(a) || j < len(b); {
-		switch {
-		case i < len(a) && j < len(b) && a[i] == b[j]:
-			i, j = i+1, j+1
-		case j == len(b) || i < len(a) && common[i+1][j] >= common[i][j+1]:
-			out = append(out, Change{Text: a[i]})
-			i++
-		default:
-			out = append(out, Change{Comes: true, Text: b[j]})
-			j++
+		for _, line := range b[d.ReplStart:d.ReplEnd] {
+			out = append(out, Change{Comes: true, Text: line})
 		}
 	}
 	return out

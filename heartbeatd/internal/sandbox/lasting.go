@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/mounts"
 )
@@ -25,7 +25,6 @@ type lasting struct {
 }
 
 var (
-	onDemand  = regexp.MustCompile(`(^|,)(noauto|users?|x-systemd\.automount)(,|$)`)
 	unitWhere = regexp.MustCompile(`(?m)^\s*Where\s*=\s*(.*\S)`)
 )
 
@@ -50,10 +49,9 @@ func mountedAtBoot(etc string) (dirs []string) {
 }
 
 func parseFstab(text string) (dirs []string) {
-	for line := range strings.Lines(text) {
-		fields := append(strings.Fields(line), "", "", "", "")
-		if path.IsAbs(fields[1]) && !strings.HasPrefix(fields[0], "#") && !onDemand.MatchString(fields[3]) {
-			dirs = append(dirs, path.Clean(strings.ReplaceAll(fields[1], `\040`, " ")))
+	for _, e := range catalog.Fstab(text) {
+		if !e.Has("noauto", "user", "users", "x-systemd.automount") {
+			dirs = append(dirs, e.Dir)
 		}
 	}
 	return dirs

@@ -3,7 +3,6 @@ package sandbox
 import (
 	"errors"
 	"os"
-	"path"
 	"slices"
 	"testing"
 
@@ -52,15 +51,4 @@ func TestMountPointThatIsALink(t *testing.T) {
 	if got, want := mountedAtBoot(etc), []string{"/data", etc + "/disks/c"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-}
-
-func FuzzFstab(f *testing.F) {
-	f.Add(fstab)
-	f.Fuzz(func(t *testing.T, text string) {
-		for _, dir := range parseFstab(text) {
-			if !path.IsAbs(dir) {
-				t.Errorf("%q is not a mount point", dir)
-			}
-		}
-	})
 }

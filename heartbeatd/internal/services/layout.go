@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/heartbeatd/internal/needs"
 )
 
@@ -51,7 +53,7 @@ func IsTrigger(resource string) bool {
 func PrepareScript(resource string) string { return helperScript("prepare", resource) }
 
 func helperScript(action, resource string) string {
-	return `PATH=$PATH:/usr/libexec/heartbeat:/usr/local/libexec/heartbeat heartbeatd hb_service ` + action + ` '` + strings.ReplaceAll(resource, `'`, `'\''`) + `'`
+	return `PATH=$PATH:/usr/libexec/heartbeat:/usr/local/libexec/heartbeat heartbeatd hb_service ` + action + " " + shellescape.Quote(resource)
 }
 
 // Gaps are what is not known about a service.

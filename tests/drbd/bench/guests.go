@@ -15,6 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/kernel/vm"
@@ -83,7 +85,7 @@ func (g *guests) minor(setting, front int) int { return setting*len(g.fronts) + 
 // call is a line of shell that calls a function of guest.sh for a front.
 func (g *guests) call(function string, setting, front int, args ...string) string {
 	f := g.fronts[front]
-	program := "'" + strings.ReplaceAll(cmp.Or(f.drbdd, g.drbdd), "'", `'\''`) + "'"
+	program := shellescape.Quote(cmp.Or(f.drbdd, g.drbdd))
 	return fmt.Sprintf("DRBDD=%s; %s %s %d %s", program, function, f.name, g.minor(setting, front), strings.Join(args, " "))
 }
 

@@ -12,9 +12,9 @@ func TestChosenFrontsAndJobsInGuests(t *testing.T) {
 	p := mustParse(t, "-parts", "guests", "-fronts", "ublk", "-jobs", "w1m,w4sync", "-drbdd", "/bin/sh")
 	g := &guests{plan: p, fronts: guestFronts(p), drbdd: "/new"}
 	want := []string{
-		"DRBDD='/new'; up kernel 0 /dev/vda", "DRBDD='/new'; connect kernel 0 ipv4:10.88.0.12:7788 ipv4:10.88.0.11:7788",
-		"DRBDD='/new'; up ublk 1 /dev/vdb", "DRBDD='/new'; connect ublk 1 ipv4:10.88.0.12:7789 ipv4:10.88.0.11:7789",
-		"DRBDD='/bin/sh'; up ublk-2 2 /dev/vdc", "DRBDD='/bin/sh'; connect ublk-2 2 ipv4:10.88.0.12:7790 ipv4:10.88.0.11:7790",
+		"DRBDD=/new; up kernel 0 /dev/vda", "DRBDD=/new; connect kernel 0 ipv4:10.88.0.12:7788 ipv4:10.88.0.11:7788",
+		"DRBDD=/new; up ublk 1 /dev/vdb", "DRBDD=/new; connect ublk 1 ipv4:10.88.0.12:7789 ipv4:10.88.0.11:7789",
+		"DRBDD=/bin/sh; up ublk-2 2 /dev/vdc", "DRBDD=/bin/sh; connect ublk-2 2 ipv4:10.88.0.12:7790 ipv4:10.88.0.11:7790",
 	}
 	if got := g.setUp(1); !slices.Equal(got, want) {
 		t.Errorf("the Secondary runs %q, want %q", got, want)

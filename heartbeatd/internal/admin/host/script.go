@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
@@ -62,7 +64,7 @@ func (m *machine) call(ctx context.Context, r request) (string, error) {
 func (m *machine) script(r request) (string, error) {
 	file, function, _ := strings.Cut(r.function, ".")
 	var b strings.Builder
-	b.WriteString("hadir=" + remote.Quote(m.dir) + "\n")
+	b.WriteString("hadir=" + shellescape.Quote(m.dir) + "\n")
 	for _, name := range []string{"common", file} {
 		text, err := scripts.ReadFile("scripts/" + name + ".sh")
 		if err != nil {
@@ -108,9 +110,9 @@ exit $code`
 
 // command returns a line for sh, with every word quoted.
 func command(name string, args ...string) string {
-	line := remote.Quote(name)
+	line := shellescape.Quote(name)
 	for _, arg := range args {
-		line += " " + remote.Quote(arg)
+		line += " " + shellescape.Quote(arg)
 	}
 	return line + "\n"
 }

@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 func (h *twin) Outside(ctx context.Context, disk string) (storage.Outside, error) {
@@ -42,10 +43,8 @@ func (h *twin) UninstallUnits(ctx context.Context, files []storage.UnitFile) err
 // fstab returns the device of each directory in /etc/fstab.
 func (n *Node) fstab() map[string]string {
 	devices := map[string]string{}
-	for line := range strings.Lines(n.Files[host.Fstab]) {
-		if words := strings.Fields(line); len(words) > 1 && words[0][0] != '#' {
-			devices[words[1]] = words[0]
-		}
+	for _, e := range catalog.Fstab(n.Files[host.Fstab]) {
+		devices[e.Dir] = e.Source
 	}
 	return devices
 }

@@ -146,9 +146,9 @@ func requireNamed(file UnitFile, targets []Target) error {
 }
 
 func fstabLine(fstab, dir string) string {
-	for line := range strings.SplitSeq(fstab, "\n") {
-		if words := strings.Fields(line); len(words) > 1 && words[0][0] != '#' && path.Clean(words[1]) == dir {
-			return line
+	for _, e := range catalog.Fstab(fstab) {
+		if e.Dir == dir {
+			return e.Line
 		}
 	}
 	return ""

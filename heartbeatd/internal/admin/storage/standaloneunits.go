@@ -171,13 +171,12 @@ func ExecWords(words ...string) string {
 }
 
 // Fstab returns /etc/fstab with the group's old entries as comments. systemd would wait for their DRBD devices.
-func (g *Standalone) Fstab(old string) (text string) {
-	for line := range strings.Lines(old) {
-		words := strings.Fields(line)
-		if len(words) > 1 && strings.HasPrefix(words[0], "/dev/drbd") && slices.Contains(g.MountPoints(), path.Clean(words[1])) {
-			text += "#"
+func (g *Standalone) Fstab(old string) string {
+	lines := strings.Split(old, "\n")
+	for _, e := range catalog.Fstab(old) {
+		if strings.HasPrefix(e.Source, "/dev/drbd") && slices.Contains(g.MountPoints(), e.Dir) {
+			lines[e.Number-1] = "#" + e.Line
 		}
-		text += line
 	}
-	return text
+	return strings.Join(lines, "\n")
 }

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
+
+	"al.essio.dev/pkg/shellescape"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/report"
@@ -164,16 +165,8 @@ func (v verb) repetition(c *call) string {
 	return strings.Join(words, " ")
 }
 
-var plainWord = regexp.MustCompile(`^[\w.:/@=+,-]+$`)
-
 // quoted returns a word for a shell, without the secrets that can be recognised.
-func quoted(word string) string {
-	word = report.Mask(word)
-	if plainWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
+func quoted(word string) string { return shellescape.Quote(report.Mask(word)) }
 
 func (p Program) run(ctx context.Context, v verb, args []string) error {
 	c, o, err := p.parse(v, v.translate(args))

@@ -71,7 +71,7 @@ func TestRepetitionHasNoSecret(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"rolling", "-y", "--reboot", "mysql -pZq1 -e 'x'; TOKEN=Zq2 curl https://u:Zq3@h/"}, `hb rolling --reboot 'mysql -pREDACTED -e '\''x'\'';`},
+		{[]string{"rolling", "-y", "--reboot", "mysql -pZq1 -e 'x'; TOKEN=Zq2 curl https://u:Zq3@h/"}, `hb rolling --reboot 'mysql -pREDACTED -e '"'"'x'"'"';`},
 		{[]string{"node", "add", "b", "--fence", "b=fence_ipmilan:ip=192.0.2.5,password=Zq4", "--without=c"}, "hb node add --fence=b=fence_ipmilan:ip=192.0.2.5,password=REDACTED --without=c b"},
 		{[]string{"add", "web", "--disk=/dev/sdc:/srv/a b", "--vip", "192.0.2.20/24"}, "hb add --disk='/dev/sdc:/srv/a b' --vip=192.0.2.20/24 web"},
 	} {

@@ -20,10 +20,10 @@ import (
 	"syscall"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/wording"
 )
@@ -100,7 +100,7 @@ func (j *Job) run(ctx context.Context, b config.Backup, group string) error {
 	}()
 	var words []string
 	for _, word := range b.Program {
-		words = append(words, remote.Quote(word))
+		words = append(words, shellescape.Quote(word))
 	}
 	// systemd sets no HOME, and restic needs one for its cache.
 	env := slices.Concat([]string{"HOME=/root", "PATH=/usr/bin"}, j.host.Env, []string{"HA_BACKUP_GROUP=" + group, "HA_BACKUP_COMMAND=" + strings.Join(words, " ")})

@@ -3,9 +3,10 @@ package overview
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"al.essio.dev/pkg/shellescape"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
@@ -34,15 +35,8 @@ func (s Step) Sentence() string {
 	return s.Text + ":"
 }
 
-var plainWord = regexp.MustCompile(`^[\w.:/@=+,-]+$`)
-
 // word quotes a name for a command that the operator will paste into a shell.
-func word(name string) string {
-	if plainWord.MatchString(name) {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
-}
+func word(name string) string { return shellescape.Quote(name) }
 
 // remedy returns what the node that has found p proposes, if anything.
 func (f *facts) remedy(p cluster.Problem) string {

@@ -56,7 +56,7 @@ func TestHungDaemonShowsNoGroupAsUp(t *testing.T) {
 
 func TestCommandsQuoteNames(t *testing.T) {
 	s := Of(samples.Renamed(samples.DeadNode(), "serv-a", "a'; b"))
-	if got, want := s.Problems[0].Next[0].Command, `hb node add 'a'\''; b'`; got != want {
+	if got, want := s.Problems[0].Next[0].Command, `hb node add 'a'"'"'; b'`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
