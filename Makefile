@@ -78,14 +78,14 @@ GOTEST ?= go test
 named = HA_MUST_PASS='$1' $(GOTEST) -v -run '^($(subst $() ,|,$1))$$'
 
 # SIMULATIONS compute for long. DAEMONS run the daemons, or parts of them, with real timeouts. The slowest start first.
-SIMULATIONS = ./heartbeatd/cluster ./heartbeatd/internal/admin/verbs ./drbdd/replica/simworld ./heartbeatd/quorum ./tests/world ./drbdd/replica \
-	./heartbeatd/rehearse/... ./heartbeatd/convert ./heartbeatd/internal/arbiter ./heartbeatd/daemon/internal/editsim
-DAEMONS     = ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./drbdd/peer ./heartbeatd/tools ./heartbeatd/resource ./heartbeatd/fence \
-	./drbdd/tools/drbdadm ./heartbeatd/probe ./drbdd/daemon ./tests/failover
+SIMULATIONS = ./heartbeatd/cluster ./heartbeatd/admin/verbs ./drbdd/replica/simworld ./heartbeatd/cluster/quorum ./tests/world ./drbdd/replica \
+	./heartbeatd/tools/rehearse/... ./heartbeatd/tools/convert ./heartbeatd/cluster/arbiter ./heartbeatd/daemon/internal/editsim
+DAEMONS     = ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/network/media ./drbdd/peer ./heartbeatd/tools ./heartbeatd/node/resource ./heartbeatd/catalog/fence \
+	./drbdd/tools/drbdadm ./heartbeatd/service/probe ./drbdd/daemon ./tests/failover
 # In the test system, these packages start labs or servers, and take minutes. They have stages of their own.
 LAB_TESTS   = ./tests/interop ./tests/e2e ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate ./tests/pair
 GUIDES      = ./tests/install ./tests/docs/...
-TOOLS       = ./tests/scripts ./heartbeatd/internal/bucket ./drbdd/tools/drbdmeta ./tests/lab
+TOOLS       = ./tests/scripts ./heartbeatd/fencing/bucket ./drbdd/tools/drbdmeta ./tests/lab
 OWN_STAGE   = $(LAB_TESTS) $(GUIDES) $(TOOLS)
 list        = $(shell '$(GO_FOUND)' list -e $1)
 
@@ -167,12 +167,12 @@ SIMTEST = $(GOTEST) -timeout 60m -v
 sim:
 	@tests/stages.sh sim-arbiter sim-cluster sim-replica sim-world sim-verbs
 sim-arbiter:
-	HB_SEEDS=1000 $(call named,TestNoStateLosesAWriteOrHasTwoOwners) ./heartbeatd/internal/arbiter
+	HB_SEEDS=1000 $(call named,TestNoStateLosesAWriteOrHasTwoOwners) ./heartbeatd/cluster/arbiter
 sim-cluster:
 	HB_SEEDS=1000 $(SIMTEST) -run 'TestSimulation|TestRareSeeds|TestCommonBoot|TestPartings|TestWhenAllIsMended' \
-		./heartbeatd/cluster ./heartbeatd/daemon/internal/editsim ./heartbeatd/rehearse || failed=1; \
-	HB_SEEDS=1000 $(SIMTEST) -skip TestNoStateLosesAWriteOrHasTwoOwners ./heartbeatd/internal/arbiter || failed=1; \
-	HB_SEEDS=1000 $(SIMTEST) ./heartbeatd/quorum -lost-object || failed=1; \
+		./heartbeatd/cluster ./heartbeatd/daemon/internal/editsim ./heartbeatd/tools/rehearse || failed=1; \
+	HB_SEEDS=1000 $(SIMTEST) -skip TestNoStateLosesAWriteOrHasTwoOwners ./heartbeatd/cluster/arbiter || failed=1; \
+	HB_SEEDS=1000 $(SIMTEST) ./heartbeatd/cluster/quorum -lost-object || failed=1; \
 	$(SIMTEST) -tags mutations -run TestMutations ./heartbeatd/cluster && exit $${failed:-0}
 QUICK_SEEDS = ^Test(Simulation|TwoPrimaries|Crowded)$$|Mutations$$
 sim-replica:
@@ -181,7 +181,7 @@ sim-replica:
 sim-world:
 	WORLD_SEEDS=1000 $(SIMTEST) ./tests/world
 sim-verbs:
-	HB_EXPLORE=all $(SIMTEST) ./heartbeatd/internal/admin/verbs
+	HB_EXPLORE=all $(SIMTEST) ./heartbeatd/admin/verbs
 
 # sim-hashes: rewrite the committed trace hashes after an intended change (docs/internals/simulations.md).
 sim-hashes:
@@ -231,7 +231,7 @@ lab-sample:
 # browser: the status page and the site in Chromium. HB_LOGS=DIR saves screenshots.
 browser:
 	@tests/tools.sh chromium=chromium python3-sphinx=sphinx-build $(foreach p,python3-myst-parser:myst_parser python3-sphinx-rtd-theme:sphinx_rtd_theme,$(subst :,=/usr/lib/python3/dist-packages/,$p))
-	HA_TEST_BROWSER=1 $(GOTEST) -p 1 ./heartbeatd/internal/status/overview/page ./tests/site
+	HA_TEST_BROWSER=1 $(GOTEST) -p 1 ./heartbeatd/status/overview/page ./tests/site
 
 # guides: the commands of the manual, and the Debian packages.
 guides: stores
@@ -309,7 +309,7 @@ soak-cluster:
 
 # docs: rewrite the generated parts of the manual. The second command reads what the first has written.
 docs:
-	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./heartbeatd/internal/status/problem ./heartbeatd/internal/status/overview ./heartbeatd/internal/admin/verbs
+	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./heartbeatd/cluster/problem ./heartbeatd/status/overview ./heartbeatd/admin/verbs
 	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./tests/docs
 
 # recording: the animation of the README, from a real run.

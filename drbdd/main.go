@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev/fuse/keeper"
+	"example.org/classicha.git/drbdd/blockdev/inherit"
 	"example.org/classicha.git/drbdd/daemon"
-	"example.org/classicha.git/drbdd/internal/inherit"
 	"example.org/classicha.git/drbdd/tools/drbdadm"
 	"example.org/classicha.git/drbdd/tools/drbdmeta"
 	"example.org/classicha.git/drbdd/tools/drbdsetup"

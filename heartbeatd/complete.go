@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 
+	"example.org/classicha.git/heartbeatd/admin/verbs"
 	"example.org/classicha.git/heartbeatd/daemon"
-	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
-	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
 	"example.org/classicha.git/heartbeatd/tools"
+	"example.org/classicha.git/heartbeatd/tools/rehearse/hbsim"
 	"example.org/classicha.git/internal/complete"
 	"example.org/classicha.git/internal/getopt"
 )

@@ -7,7 +7,7 @@ import (
 	"example.org/classicha.git/docs"
 	"example.org/classicha.git/etc"
 	"example.org/classicha.git/heartbeatd/daemon"
-	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/install"
 	"example.org/classicha.git/internal/running"
 	resourced "example.org/classicha.git/resource.d"

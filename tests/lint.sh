@@ -13,6 +13,9 @@ if ! git cat-file -e "$since^{commit}" 2>/dev/null; then
 	exit 1
 fi
 
+# Without rename detection, the linters would take the lines of a moved file for new ones.
+export GIT_CONFIG_COUNT=2 GIT_CONFIG_KEY_0=diff.renameLimit GIT_CONFIG_VALUE_0=0 GIT_CONFIG_KEY_1=diff.renames GIT_CONFIG_VALUE_1=true
+
 # Built by somebody is a second's work, built here takes minutes.
 lint=$(command -v golangci-lint || true)
 if [ -z "$lint" ]; then

@@ -14,8 +14,9 @@ go build -race -o "$tmp" ./heartbeatd ./drbdd
 mode=${1:-}
 # The simulation of edits is slow, and has no goroutines.
 # shellcheck disable=SC2046
-set -- $(go list ./heartbeatd/daemon/... | grep -v /editsim) ./drbdd/daemon/... ./drbdd/peer/... ./drbdd/blockdev/... ./heartbeatd/media/... \
-	./heartbeatd/clientapi/... ./heartbeatd/fencer ./drbdd/internal/snapshots ./drbdd/internal/snapstore ./internal/writer
+set -- $(go list ./heartbeatd/daemon/... | grep -v /editsim) ./drbdd/daemon/... ./drbdd/peer/... ./drbdd/blockdev/... ./heartbeatd/network/media/... \
+	./heartbeatd/node/ctl ./heartbeatd/node/rt ./heartbeatd/node/state ./heartbeatd/fencing/watchdog ./heartbeatd/fencing/fencer \
+	./drbdd/snapshot/snapshots ./drbdd/snapshot/snapstore ./internal/writer
 if [ "$mode" = compile ]; then
 	go list -race -export -test "$@" >/dev/null
 	exit

@@ -13,7 +13,7 @@ import (
 
 	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/config/configtest"
-	"example.org/classicha.git/drbdd/config/sysenv"
+	"example.org/classicha.git/drbdd/control/sysenv"
 )
 
 const realDrbdadm = "/lib/drbd/drbdadm-84"

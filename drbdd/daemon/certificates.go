@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/internal/tlskeys"
+	"example.org/classicha.git/drbdd/peer/tlskeys"
 )
 
 const (

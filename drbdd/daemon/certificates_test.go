@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
-	"example.org/classicha.git/internal/tlskeys"
-	"example.org/classicha.git/internal/tlskeys/keystest"
+	"example.org/classicha.git/drbdd/peer/tlskeys"
+	"example.org/classicha.git/drbdd/peer/tlskeys/keystest"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func TestCertificatesAreExaminedAgain(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/drbddcf"
+	"example.org/classicha.git/drbdd/config/drbddcf"
 )
 
 func TestCheckStartsNothing(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
-	"example.org/classicha.git/drbdd/internal/sumfile"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
+	"example.org/classicha.git/drbdd/metadata/sumfile"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/internal/wording"
 )

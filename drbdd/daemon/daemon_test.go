@@ -13,16 +13,16 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/blocktest"
+	"example.org/classicha.git/drbdd/blockdev/disk"
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/disk"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/metadata/mdio/mdiotest"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/internal/writer"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // testServer is a daemon with exports for devices, which needs no rights.

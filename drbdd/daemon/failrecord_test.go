@@ -11,7 +11,7 @@ import (
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/durable"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func TestFailureRecordOutdatesOnlyItsDiskAndGeneration(t *testing.T) {

@@ -5,10 +5,10 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/blocktest"
+	"example.org/classicha.git/drbdd/blockdev/disk"
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/disk"
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/internal/flushtest"
+	"example.org/classicha.git/tests/kit/flushtest"
 )
 
 // recordedDisk opens a disk without io_uring, whose operations the recorder could not see.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/sickfs"
+	"example.org/classicha.git/tests/kit/sickfs"
 )
 
 func TestAHandlerInStateDFailsAndIsNotRepeated(t *testing.T) {

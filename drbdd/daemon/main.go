@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/docs"
-	"example.org/classicha.git/drbdd/flusher"
+	"example.org/classicha.git/drbdd/blockdev/flusher"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/hlog"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"example.org/classicha.git/drbdd/blockdev/disk"
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/disk"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/metadata/mdio"
 	"example.org/classicha.git/drbdd/replica"

@@ -11,11 +11,11 @@ import (
 	"syscall"
 
 	"example.org/classicha.git/drbdd/blockdev"
-	"example.org/classicha.git/drbdd/internal/snapshots"
-	"example.org/classicha.git/drbdd/internal/views"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 	"example.org/classicha.git/drbdd/peer"
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/snapshot/snapshots"
+	"example.org/classicha.git/drbdd/snapshot/views"
 )
 
 // resource is the shell of one resource.

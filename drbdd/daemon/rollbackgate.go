@@ -9,9 +9,9 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev/fuse"
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/internal/rollback"
-	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/snapshot/rollback"
+	"example.org/classicha.git/drbdd/snapshot/snapstore"
 	"example.org/classicha.git/drbdd/wire"
 )
 

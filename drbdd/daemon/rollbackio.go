@@ -7,8 +7,8 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/fuse"
-	"example.org/classicha.git/drbdd/internal/rollback"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/snapshot/rollback"
 )
 
 // mirrorFile reads and writes a Primary's volume as an application does, but without a device.

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/internal/rollback"
-	"example.org/classicha.git/drbdd/internal/snapshots"
-	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/snapshot/rollback"
+	"example.org/classicha.git/drbdd/snapshot/snapshots"
+	"example.org/classicha.git/drbdd/snapshot/snapstore"
 	"example.org/classicha.git/drbdd/wire"
 )
 

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/rollback"
-	"example.org/classicha.git/drbdd/internal/snapshots"
-	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/snapshot/rollback"
+	"example.org/classicha.git/drbdd/snapshot/snapshots"
+	"example.org/classicha.git/drbdd/snapshot/snapstore"
 	"example.org/classicha.git/internal/pace"
 )
 

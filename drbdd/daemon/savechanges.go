@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.org/classicha.git/drbdd/changes"
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/metadata/changes"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/durable"

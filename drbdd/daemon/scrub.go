@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/internal/chunksum"
-	"example.org/classicha.git/drbdd/internal/replaced"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
+	"example.org/classicha.git/drbdd/metadata/replaced"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/internal/wording"
 )

@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.org/classicha.git/drbdd/blockdev/disk"
 	"example.org/classicha.git/drbdd/blockdev/fuse/keeper"
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/disk"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/status"
 	"example.org/classicha.git/internal/emergency"

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/drbdd/config/snapconfig"
 	"example.org/classicha.git/drbdd/metadata/lastknown"
 	"example.org/classicha.git/drbdd/status"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/metrics"
-	"example.org/classicha.git/internal/snapconfig"
 )
 
 // Settings are those of drbdd.cf and of the command line. The classic files have

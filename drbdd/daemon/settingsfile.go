@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"example.org/classicha.git/internal/drbddcf"
+	"example.org/classicha.git/drbdd/config/drbddcf"
 	"example.org/classicha.git/internal/filetext"
 	"example.org/classicha.git/internal/infile"
 )

@@ -7,10 +7,10 @@ import (
 	"io"
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/snapshots"
-	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/snapshot/snapshots"
+	"example.org/classicha.git/drbdd/snapshot/snapstore"
 )
 
 // repairLimit is how long a reader outside the core waits for the repair of a bad sector.

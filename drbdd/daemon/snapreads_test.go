@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"example.org/classicha.git/drbdd/disk/disktest"
-	"example.org/classicha.git/drbdd/internal/snapstore"
+	"example.org/classicha.git/drbdd/blockdev/disk/disktest"
+	"example.org/classicha.git/drbdd/snapshot/snapstore"
 )
 
 func TestBackingReader(t *testing.T) {

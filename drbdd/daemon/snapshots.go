@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/drbdd/config/snapconfig"
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/internal/snapshots"
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/internal/snapconfig"
+	"example.org/classicha.git/drbdd/snapshot/snapshots"
 )
 
 // startSnapshots gives a new resource its Manager.

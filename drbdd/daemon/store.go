@@ -14,14 +14,14 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/align"
+	"example.org/classicha.git/drbdd/blockdev/disk"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/disk"
-	"example.org/classicha.git/drbdd/internal/chunksum"
-	"example.org/classicha.git/drbdd/internal/snapshots"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/metadata/mdio"
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/snapshot/snapshots"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/drbdd/wire/digest"
 )

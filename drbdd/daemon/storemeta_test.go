@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"example.org/classicha.git/drbdd/blockdev"
-	"example.org/classicha.git/drbdd/disk"
+	"example.org/classicha.git/drbdd/blockdev/disk"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/drbdd/uring"
 )
 
 // cachingDevice is a loop device with a write cache. It has no FUA, so the kernel can make a write stable only by

@@ -8,9 +8,9 @@ import (
 
 	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/peer/tlskeys"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
-	"example.org/classicha.git/internal/tlskeys"
 )
 
 // tlsConfig returns the keys that the options of a connection ask for, or nil without tls yes. A drbdsetup that is

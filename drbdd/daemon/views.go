@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/internal/snapshots"
-	"example.org/classicha.git/drbdd/internal/snapstore"
-	"example.org/classicha.git/drbdd/internal/views"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/snapshot/snapshots"
+	"example.org/classicha.git/drbdd/snapshot/snapstore"
+	"example.org/classicha.git/drbdd/snapshot/views"
 )
 
 // viewGrace bounds how long down and the daemon's exit wait for views, whose I/O may hang.

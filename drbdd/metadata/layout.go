@@ -5,7 +5,7 @@ import (
 	"math"
 	"strconv"
 
-	"example.org/classicha.git/drbdd/verbatim"
+	"example.org/classicha.git/internal/verbatim"
 )
 
 // Index says how metadata is placed (section 1): one of the named values, or the

@@ -6,7 +6,7 @@ import (
 
 	"slices"
 
-	"example.org/classicha.git/drbdd/verbatim"
+	"example.org/classicha.git/internal/verbatim"
 )
 
 // ALFormat is the kind of activity log found on a disk.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"example.org/classicha.git/drbdd/verbatim"
+	"example.org/classicha.git/internal/verbatim"
 )
 
 // Magic numbers of the super block.

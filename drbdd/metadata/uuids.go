@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.org/classicha.git/drbdd/verbatim"
+	"example.org/classicha.git/internal/verbatim"
 )
 
 // JustCreated is the current UUID of metadata that never met a peer.

@@ -12,8 +12,8 @@ import (
 
 	"example.org/classicha.git/drbdd/peer/internal/record"
 	"example.org/classicha.git/drbdd/peer/meet"
+	"example.org/classicha.git/drbdd/peer/tlskeys"
 	"example.org/classicha.git/drbdd/wire"
-	"example.org/classicha.git/internal/tlskeys"
 )
 
 // attempt does what one machine wants. Its loop owns the machine and the connections;

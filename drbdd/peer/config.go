@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 	"example.org/classicha.git/drbdd/peer/meet"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/peer/tlskeys"
 	"example.org/classicha.git/drbdd/wire"
-	"example.org/classicha.git/internal/tlskeys"
 )
 
 // Level of a log line: Info, Warn or Err.

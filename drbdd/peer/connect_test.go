@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/wire"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"example.org/classicha.git/drbdd/blockdev"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 )
 
 // errLater: the receiver cannot go on now; somebody lets it when it can.

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 	"example.org/classicha.git/drbdd/peer/meet"
-	"example.org/classicha.git/drbdd/uring"
 	"example.org/classicha.git/drbdd/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/wire"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 var newest = wire.Dialect{Version: 101}

@@ -18,7 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"example.org/classicha.git/drbdd/blockdev"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 	"example.org/classicha.git/drbdd/wire"
 )
 

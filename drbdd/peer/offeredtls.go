@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"time"
 
-	"example.org/classicha.git/internal/tlskeys"
+	"example.org/classicha.git/drbdd/peer/tlskeys"
 )
 
 // This file has the TLS that two drbdd agree on without tls yes (section 19.1). Its keys prove nothing, so that no

@@ -14,9 +14,9 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/peer/internal/record"
-	"example.org/classicha.git/drbdd/verbatim"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/drbdd/wire/digest"
+	"example.org/classicha.git/internal/verbatim"
 )
 
 func isEOF(err error) bool { return errors.Is(err, io.EOF) }

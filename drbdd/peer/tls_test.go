@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/drbdd/peer/tlskeys"
+	"example.org/classicha.git/drbdd/peer/tlskeys/keystest"
 	"example.org/classicha.git/drbdd/wire"
-	"example.org/classicha.git/internal/tlskeys"
-	"example.org/classicha.git/internal/tlskeys/keystest"
 )
 
 func derivedKeys(t testing.TB, name, peer string) *tlskeys.Config {

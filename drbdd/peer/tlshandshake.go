@@ -16,7 +16,7 @@ import (
 
 	"example.org/classicha.git/drbdd/peer/internal/record"
 	"example.org/classicha.git/drbdd/peer/meet"
-	"example.org/classicha.git/internal/tlskeys"
+	"example.org/classicha.git/drbdd/peer/tlskeys"
 )
 
 // This file runs the TLS handshakes on both sockets (section 19). Two drbdd recognize each other, and choose the kind

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/peer/meet"
+	"example.org/classicha.git/drbdd/peer/tlskeys"
 	"example.org/classicha.git/drbdd/wire"
-	"example.org/classicha.git/internal/tlskeys"
 )
 
 // sessionWithIdlePeer returns a session of n, and the other end of its meta socket, which nobody reads.

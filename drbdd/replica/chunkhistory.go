@@ -1,8 +1,8 @@
 package replica
 
 import (
-	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/replica/gi"
 	"example.org/classicha.git/drbdd/wire"
 )

@@ -3,8 +3,8 @@ package replica
 import (
 	mathbits "math/bits"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/replica/internal/sumcache"
 	"example.org/classicha.git/drbdd/wire"
 )

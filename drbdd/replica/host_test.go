@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/replica/internal/tracetest"
 	"example.org/classicha.git/drbdd/wire"

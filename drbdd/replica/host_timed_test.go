@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/metadata/mdio"
 	"example.org/classicha.git/drbdd/metadata/mdio/mdiotest"
 	"example.org/classicha.git/drbdd/replica"

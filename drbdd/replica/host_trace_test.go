@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/drbdd/replica/internal/tracetest"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 var (

@@ -3,7 +3,7 @@ package replica
 import (
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 )
 
 // This file has the commands, actions and views of bad sectors and of the scrub.

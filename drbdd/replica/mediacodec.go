@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/wire"
 )
 

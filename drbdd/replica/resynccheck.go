@@ -3,7 +3,7 @@ package replica
 import (
 	"cmp"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/replica/internal/sumcache"
 )
 

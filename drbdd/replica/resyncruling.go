@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/replica/internal/sumcache"
 )
 

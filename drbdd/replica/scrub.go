@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/replica/internal/sched"
 	"example.org/classicha.git/drbdd/wire"
 )

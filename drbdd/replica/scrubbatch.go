@@ -3,7 +3,7 @@ package replica
 import (
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 )
 
 // scrubBatch is the run of chunks that the leader compares at the same time.

@@ -3,8 +3,8 @@ package replica
 import (
 	"testing"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 )
 
 func TestAttachDropsChecksumsOfOutOfSyncChunks(t *testing.T) {

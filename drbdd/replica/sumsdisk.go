@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/replica/internal/sumcache"
 )
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // Action is something the daemon must do. Actions are carried out in order.

@@ -3,8 +3,8 @@ package cluster
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
-	"example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/lostaddr"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 )
 

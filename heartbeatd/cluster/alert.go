@@ -1,10 +1,10 @@
 package cluster
 
 import (
-	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 )
 
 // This file connects the node with package notify, which decides which alerts it sends.

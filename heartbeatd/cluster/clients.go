@@ -1,11 +1,11 @@
 package cluster
 
 import (
-	"example.org/classicha.git/heartbeatd/cluster/internal/apiclient"
-	"example.org/classicha.git/heartbeatd/cluster/internal/ipfail"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/apiclient"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/ipfail"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file is the part of the client API that goes to the cluster

@@ -7,7 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 
-	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/tests/kit/seeds"
 )
 
 // Nodes that start together begin with every group at its home, whichever of them is the slowest by some

@@ -4,11 +4,11 @@ import (
 	"net/netip"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/failedops"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/internal/seal"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/heartbeatd/wire/seal"
 	"example.org/classicha.git/internal/redact"
 )
 

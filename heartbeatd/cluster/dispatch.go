@@ -1,14 +1,14 @@
 package cluster
 
 import (
-	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
-	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/holdings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/stray"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // dispatch hands a message in sequence, for us, to whoever deals with its type. It

@@ -4,12 +4,12 @@ import (
 	"net/netip"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/edits"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
-	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file handles edits of the configuration: new keys, the state that package plan needs, and the exchange of holdings.

@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // Event is something that happened outside. Step takes one.

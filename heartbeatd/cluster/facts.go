@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/clone"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // facts is everything that the packages under internal/ can find out about the cluster. Each of them declares the few

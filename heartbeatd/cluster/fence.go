@@ -6,7 +6,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 func (o outlet) Fence(node string, id uint64)      { o.n.do(Fence{Node: node, ID: id}) }

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/manifest"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/status/health"
+	"example.org/classicha.git/heartbeatd/wire/manifest"
 )
 
 // scanned reports a directory of 300 files to a node, whose manifest needs several pieces. change may alter it.

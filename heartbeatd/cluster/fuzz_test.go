@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // FuzzStep feeds three kinds of node (two nodes, legacy, three nodes) with a raw frame,

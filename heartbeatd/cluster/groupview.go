@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
+	"example.org/classicha.git/heartbeatd/cluster/notstarted"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
-	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 )
 
 // This file adds to the View what is known about each group: where it runs, its checks, and why it does not start or move.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // scriptedPeer is a node whose messages the case writes. By itself it only sends keepalives, answers challenges and

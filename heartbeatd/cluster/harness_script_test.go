@@ -16,7 +16,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // TestCases runs the scripted cases. One case runs with -run TestCases/FILE/CASE, and -v shows all events of a failure.

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/quorum"
-	"example.org/classicha.git/internal/sim/coretrace"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/tests/kit/coretrace"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // The harness runs a cluster in simulated time for all hand-written tests. It is in a package of its own, so it can use

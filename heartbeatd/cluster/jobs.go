@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/failedops"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
-	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file starts the queued jobs and handles their results. Package failedops keeps failed starts and stops visible.

@@ -3,12 +3,12 @@ package cluster
 import (
 	"net/netip"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/encryption"
-	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/encryption"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/linkhealth"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/silence"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/silence"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file connects the node with the packages about its links: linkhealth, silence and encryption.

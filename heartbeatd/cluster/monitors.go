@@ -3,12 +3,12 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/stray"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/classic"
-	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
-	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
-	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
 // This file connects the node with package supervise, which runs the monitors, and with package stray, which finds resources

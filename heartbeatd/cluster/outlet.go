@@ -6,13 +6,13 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // outlet is everything that the packages under internal/ can make the node do. Each of them declares the few methods

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // Override is what the operator can run on this node, if the lost node cannot be brought back.

@@ -1,9 +1,9 @@
 package cluster
 
 import (
-	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Health is the verdict on a View. The summary of hb_mon, the metrics and the alerts all derive from it.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // The other tests of the status are in testdata/cases/status.txt.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 )
 
 // Each prediction is followed by the crash that it is about.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // This file is what people see of quorum, and what they can say about it.

@@ -7,17 +7,17 @@ import (
 	"strconv"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
-	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/linkhealth"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/silence"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
-	"example.org/classicha.git/heartbeatd/cluster/internal/silence"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
-	"example.org/classicha.git/heartbeatd/internal/seal"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/heartbeatd/wire/seal"
 )
 
 // This file checks the received frames, and dispatches their messages.

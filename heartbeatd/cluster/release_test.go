@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // TestEarlierRelease plays what a node of an earlier release sent to a node of today. Each group runs where it should,

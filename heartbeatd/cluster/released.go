@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
-	"example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/failedops"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/lostaddr"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/silence"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
-	"example.org/classicha.git/heartbeatd/cluster/internal/silence"
-	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 )
 
 // This file converts between the types of this package and their counterparts under internal/.

@@ -4,14 +4,14 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
-	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/vipmap"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
-	"example.org/classicha.git/heartbeatd/cluster/internal/vipmap"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // picture is what we told last.

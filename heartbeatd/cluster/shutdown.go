@@ -4,13 +4,13 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // shutdown is the graceful stop (heartbeat-wire 13.4) and the restart in place.

@@ -11,10 +11,10 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/internal/sim/seeds"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
+	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/tests/kit/seeds"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // simulate runs one seed: chaos, then healing and quiet, then the final check.

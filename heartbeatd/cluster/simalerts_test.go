@@ -7,7 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
 )
 
 // This file reads what people are told in the simulation, as one of them would: what was said last must be true at the

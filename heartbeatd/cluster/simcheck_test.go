@@ -8,8 +8,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file checks H1 to H4 of docs/specs/invariants.md from outside: the simulator knows what runs where.

@@ -10,7 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/failover"
 
-	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 )
 
 // In a part of the seeds with fencing the nodes have a stonith_delay. When all is well at the end, a cut parts them, all at

@@ -14,7 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 
 	"example.org/classicha.git/internal/sim"
-	"example.org/classicha.git/internal/sim/invariants"
+	"example.org/classicha.git/tests/kit/invariants"
 )
 
 // exception names a case in which a checker accepts what an invariant would otherwise forbid.

@@ -2,7 +2,7 @@ package cluster
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // frameReader remembers what it has read: a frame goes to all nodes at about the same time, and

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 )
 
 // simInputs records what the simulator has delivered to one incarnation of a daemon. The checkers take their exceptions

@@ -9,13 +9,13 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 
 	"example.org/classicha.git/internal/sim"
-	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/tests/kit/seeds"
 )
 
 // TestPartings cuts clusters of three nodes and more in two while groups move. The long simulation has few of these

@@ -7,7 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // This file pauses a machine as a hypervisor does: its clock, its scripts and its watchdog stop too.

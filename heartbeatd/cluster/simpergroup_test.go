@@ -8,9 +8,9 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/random"
-	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/tests/kit/seeds"
 )
 
 // simPerGroup makes a world of two nodes with "failover per-group". The operator moves single groups, and in half of the

@@ -8,8 +8,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 
-	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // Some seeds have no_quorum in their haext.cf, and two nodes then a witness. Their clocks are wrong by up to ten per cent, and

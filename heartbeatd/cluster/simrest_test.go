@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
-	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
 // This file ends the rest after the faults when the cluster has settled. Its full length is for the slowest case: in most

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // Some seeds with a witness revert the state directory of a node, which then boots behind a cut. H1 and Q1 get no

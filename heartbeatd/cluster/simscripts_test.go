@@ -6,7 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // A third of the seeds have an rc.d that was copied from a machine with Heartbeat, or written

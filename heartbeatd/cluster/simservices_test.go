@@ -8,7 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 
-	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
 // In a fifth of the seeds the groups have services with monitors: they crash, hang, are broken on one node or on all,

@@ -10,8 +10,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 
 	"example.org/classicha.git/internal/sim"
-	"example.org/classicha.git/internal/sim/seeds"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/tests/kit/seeds"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // This file computes the trace hashes of the simulation (docs/internals/simulations.md).

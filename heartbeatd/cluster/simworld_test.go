@@ -9,15 +9,15 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 
-	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/random"
 	"example.org/classicha.git/internal/sim"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // simWorld is a cluster in the simulated world: machines with clocks, disks (only the

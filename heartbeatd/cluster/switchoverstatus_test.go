@@ -3,7 +3,7 @@ package cluster_test
 import (
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/status/health"
 )
 
 // A bad verdict for a single step is enough to turn the rest of the switchover into a warning.

@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 var t0 = time.Unix(1700000000, 0)

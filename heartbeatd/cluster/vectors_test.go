@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // The frames that were fed to a real 3.0.6 node, with its verdicts. Ours must agree,
@@ -19,7 +19,7 @@ func TestRealVerdicts(t *testing.T) {
 		"077-peer-x08-ns-md5-own-key.bin": "accept: we check with the key of the number, so that keys can be changed one node after the other",
 		"107-peer-x38-newgen.bin":         "reject: a new run is believed only from a status",
 	}
-	dir := filepath.Join("..", "message", "testdata", "vectors")
+	dir := filepath.Join("../wire/message/testdata/vectors")
 	raw, err := os.ReadFile(filepath.Join(dir, "index.json"))
 	if err != nil {
 		t.Fatal(err)

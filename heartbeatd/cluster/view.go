@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // View is the state of a node as its status outputs show it: hb_mon, cl_status,

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // leaseMargin is the least time that failover_lease must leave for the calls of the fence agent.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/filetext"
 	"example.org/classicha.git/internal/redact"
 )

@@ -4,8 +4,8 @@ import (
 	"path"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/inventory"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/config/inventory"
 )
 
 // Dependency says that two groups work only if they run on the same node.

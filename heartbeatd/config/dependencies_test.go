@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/inventory/spellings"
+	"example.org/classicha.git/heartbeatd/config/inventory/spellings"
 )
 
 func TestDependencies(t *testing.T) {

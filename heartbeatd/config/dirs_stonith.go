@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 )
 
 // setStonith handles the cluster's device: type and file with parameters.

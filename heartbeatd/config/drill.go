@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/catalog"
 )
 
 // This file is the directive drill of haext.cf.

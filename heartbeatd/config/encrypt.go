@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/seal"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/heartbeatd/wire/seal"
 )
 
 // EncryptPos returns the position of the encrypt directive.

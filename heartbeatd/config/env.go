@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 )
 
 // ErrUnknownHost is what Env.Resolve returns (wrapped or not) for a name that

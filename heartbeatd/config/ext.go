@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/seal"
+	"example.org/classicha.git/heartbeatd/wire/seal"
 	"example.org/classicha.git/internal/filetext"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 )
 
 // CommentStart returns the offset at which the comment of a line of ha.cf or haext.cf starts, or len(line) if there is

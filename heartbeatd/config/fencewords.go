@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 )
 
 // fenceWords are the directives of haext.cf about the devices of ha.cf.

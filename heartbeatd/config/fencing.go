@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 )
 
 // fencing refuses devices of which it is not known whom they reset. It looks at them when all

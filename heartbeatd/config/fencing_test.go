@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/fence"
 )
 
 func fencing(self, nodes, lines string, files map[string]string) (*config.HA, []string) {

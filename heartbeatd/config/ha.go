@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 )
 
 // HA is ha.cf as the daemon uses it: defaults applied, times as durations,

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/ipaddr"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/catalog/ipaddr"
 	"example.org/classicha.git/internal/filetext"
 )
 

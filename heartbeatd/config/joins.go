@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/ipaddr"
+	"example.org/classicha.git/heartbeatd/catalog/ipaddr"
 )
 
 // join puts words of a group together that a blank has cut by mistake: each piece

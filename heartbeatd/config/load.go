@@ -3,8 +3,8 @@ package config
 import (
 	"io/fs"
 
-	"example.org/classicha.git/heartbeatd/internal/seal"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/heartbeatd/wire/seal"
 )
 
 // File is one configuration file as it was found. Err is why it could not be

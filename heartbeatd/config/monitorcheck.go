@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
 // schemes are the beginnings of checks that are one word.

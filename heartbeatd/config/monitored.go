@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
 // Monitor is a resource of haresources that is asked for its state. One with several lines in

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
 // MonitorLine is a line "monitor" of haext.cf as it was understood. Which resources it is

@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/monitor"
 )
 
 const monitorHares = "serv-a 10.0.0.3/24/eth0 Filesystem::/dev/drbd0::/user::ext3 mysql apache2\nserv-b IPaddr2::10.0.0.4/24 apache2 slapd\n"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
 // What other programs call the options of a monitor, in lower case with "-" for "_": people

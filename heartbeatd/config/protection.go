@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // Gap is what a cluster lacks when its nodes lose contact.

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 func withMirror(t *testing.T, env Env, ha, ext string) *Config {

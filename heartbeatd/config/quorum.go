@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // QuorumLines are the lines no_quorum and witness of haext.cf.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 func TestQuorumLines(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/configtest"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 )
 
 // realScript runs inside fresh mount, network, UTS, IPC and PID namespaces. Every

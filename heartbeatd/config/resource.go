@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/internal/addrword"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/catalog/addrword"
 )
 
 // Resource is one word of a group.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/needs"
-	"example.org/classicha.git/heartbeatd/internal/services"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 )
 
 // This file is the directive sync_writes of haext.cf, and the choice of the directories that need it.

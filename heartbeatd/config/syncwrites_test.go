@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/catalog"
 )
 
 func TestWhichDirectoriesNeedSynchronousWrites(t *testing.T) {

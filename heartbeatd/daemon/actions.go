@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/daemon/dopd"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/release"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/node/state"
 )
 
 // reloadWith changes haresources and reloads, as a process that executes itself again does.

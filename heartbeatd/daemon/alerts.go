@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/alert"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
+	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/internal/pace"
 )
 

@@ -6,7 +6,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/alert"
-	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/node/state"
 )
 
 func TestFailedAlertIsAProblemAndSurvivesAReload(t *testing.T) {

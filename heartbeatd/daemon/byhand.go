@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/internal/proc"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/tools"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // asCommand is this test program called by the name of a command, as scripts do.

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/daemon/internal/monitors"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
-	"example.org/classicha.git/heartbeatd/monitor"
-	"example.org/classicha.git/internal/sickfs"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/tests/kit/sickfs"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // worker is a daemon that carries actions out, without a core: the test gives them, and reads the

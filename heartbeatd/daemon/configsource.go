@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 )
 
 // configSource is everything that a configuration was parsed from. A restart in place parses it again instead of reading

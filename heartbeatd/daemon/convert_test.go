@@ -13,8 +13,8 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
-	"example.org/classicha.git/heartbeatd/internal/mediaspec"
-	"example.org/classicha.git/heartbeatd/media"
+	"example.org/classicha.git/heartbeatd/network/media"
+	"example.org/classicha.git/heartbeatd/node/mediaspec"
 	"example.org/classicha.git/internal/proc"
 )
 

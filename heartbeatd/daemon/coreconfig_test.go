@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
 	"example.org/classicha.git/internal/emergency"
 )
 

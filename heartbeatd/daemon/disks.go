@@ -6,8 +6,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/fencer"
+	"example.org/classicha.git/heartbeatd/fencing/fencer"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/writer"
 )
 

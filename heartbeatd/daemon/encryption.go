@@ -7,7 +7,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
-	"example.org/classicha.git/heartbeatd/internal/seal"
+	"example.org/classicha.git/heartbeatd/wire/seal"
 )
 
 // recallDecrypting returns the peers that could decrypt when encryption was last on. A list that is out of date does

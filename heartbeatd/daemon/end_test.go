@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/daemon/rt"
-	"example.org/classicha.git/heartbeatd/media"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/heartbeatd/network/media"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/rt"
 )
 
 // closedParts returns the parts that the cleanup has logged, in order.

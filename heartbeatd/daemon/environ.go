@@ -2,7 +2,7 @@ package daemon
 
 import (
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/scriptenv"
+	"example.org/classicha.git/heartbeatd/node/scriptenv"
 )
 
 // childEnv is the environment of scripts and clients.

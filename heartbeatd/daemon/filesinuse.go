@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/reload"
+	"example.org/classicha.git/heartbeatd/daemon/reload"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/writer"
 )

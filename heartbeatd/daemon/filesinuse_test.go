@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/daemon/internal/guard"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
 )
 
 func TestCrashDoesNotApplyAnEdit(t *testing.T) {

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/heartbeatd/internal/status/overview/page"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
-	"example.org/classicha.git/heartbeatd/metrics"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/status/metrics"
+	"example.org/classicha.git/heartbeatd/status/overview"
+	"example.org/classicha.git/heartbeatd/status/overview/page"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // Two nodes with different names for one group form a healthy cluster, and each uses its own name in the texts that

@@ -12,9 +12,9 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/alert"
 	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statusport"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/writer"
 )

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/internal/links"
-	"example.org/classicha.git/heartbeatd/internal/reload"
+	"example.org/classicha.git/heartbeatd/daemon/reload"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 )
 
 // loaded is a configuration with the times at which its files had been changed.

@@ -7,7 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/internal/hlog"
 
 	"example.org/classicha.git/internal/writer"

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/state"
 )
 
 // heartbeat runs the command in a process of its own, which is this test program again.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/node/state"
 )
 
 func (p Paths) maintenance() string { return filepath.Join(p.State, "hb_maintenance") }

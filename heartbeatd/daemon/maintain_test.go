@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func (n *testNode) maintain(on bool, reason string) cluster.MaintainDone {

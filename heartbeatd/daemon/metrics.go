@@ -6,8 +6,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statusport"
-	"example.org/classicha.git/heartbeatd/metrics"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/status/metrics"
 )
 
 // serveMetrics serves the metrics and the status page, if haext.cf has an address for them.

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/media/mediatest"
-	"example.org/classicha.git/heartbeatd/metrics"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/status/metrics"
 	"example.org/classicha.git/internal/metrics/metricstest"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestMetricsPage: a node serves its numbers; one whose address is taken says so and does its work.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/drbd"
-	"example.org/classicha.git/heartbeatd/monitor"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
+	"example.org/classicha.git/heartbeatd/node/drbd"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // The core must know of a pause before it hears of the check that failed because of it.

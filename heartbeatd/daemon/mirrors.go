@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
 	"example.org/classicha.git/heartbeatd/daemon/dopd"
 	"example.org/classicha.git/heartbeatd/daemon/internal/clients"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
-	"example.org/classicha.git/heartbeatd/outdate"
 )
 
 // mirrorEvidence reads DRBD first. An older reading could still show the connection whose loss the handler reports.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 )
 
 // moveGroup handles the request "move here|away GROUP". It returns when the switchover has begun.

@@ -10,8 +10,8 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statusport"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statusview"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/heartbeatd/status/health"
 )
 
 func TestOutageStaysCriticalThroughAReload(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
-	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // set creates or removes a state file of the script Rsc.

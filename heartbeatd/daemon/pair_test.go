@@ -11,14 +11,14 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/clientapi"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/media"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi"
+	"example.org/classicha.git/heartbeatd/network/media"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/writer"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // reset is what a power cut does to a machine: nothing runs there any more.

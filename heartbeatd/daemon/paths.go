@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/timeline"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/heartbeatd/status/timeline"
 	"example.org/classicha.git/internal/durable"
 )
 

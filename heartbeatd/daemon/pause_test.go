@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/freezer"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/freezer"
 )
 
 // bootAfterPause starts a node whose last daemon was killed during a pause.

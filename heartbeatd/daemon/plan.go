@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/internal/audit"
-	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/internal/reload"
-	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/heartbeatd/witness"
+	"example.org/classicha.git/heartbeatd/daemon/reload"
+	"example.org/classicha.git/heartbeatd/fencing/witness"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
+	"example.org/classicha.git/heartbeatd/service/audit"
 )
 
 // unheardWait lets a script reload one node right after another.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/internal/links"
-	"example.org/classicha.git/heartbeatd/internal/resolve"
+	"example.org/classicha.git/heartbeatd/network/resolve"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 )
 
 // precheckLookups is how long heartbeat -r waits for all of its lookups together.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/resolve"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/network/resolve"
 )
 
 func TestReloadIsRefusedForAWrongNameButNotForASilentNameServer(t *testing.T) {

@@ -5,16 +5,16 @@ import (
 	"os/exec"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/heartbeatd/internal/writes"
-	"example.org/classicha.git/heartbeatd/monitor"
-	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/heartbeatd/resource/systemd"
-	"example.org/classicha.git/internal/sickfs"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/node/resource/systemd"
+	"example.org/classicha.git/heartbeatd/node/writes"
+	"example.org/classicha.git/heartbeatd/status/proof"
+	"example.org/classicha.git/tests/kit/sickfs"
 )
 
 func TestAFailedCheckDoesNotCountWhileTheFileSystemIsFull(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/writer"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
 // "heartbeat -r" returns when the reloaded daemon has rejoined the cluster. The next command of a script, such as

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/backup"
-	"example.org/classicha.git/heartbeatd/quorum"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/heartbeatd/service/backup"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // The daemon is not started, because it would send requests to the witness that the files name.

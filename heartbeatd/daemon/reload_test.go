@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // rewrite changes a file of the configuration and its time stamp.

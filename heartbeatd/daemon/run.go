@@ -16,10 +16,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/resolve"
+	"example.org/classicha.git/heartbeatd/network/resolve"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/fdwait"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/redact"

@@ -16,12 +16,12 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
 	"example.org/classicha.git/heartbeatd/daemon/internal/tiebreaker"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/reload"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/heartbeatd/daemon/reload"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/hlog"
-	"example.org/classicha.git/internal/sickfs"
 	"example.org/classicha.git/internal/writer"
+	"example.org/classicha.git/tests/kit/sickfs"
 )
 
 // loggingScript logs as the library of the OCF agents does, and fails if it cannot.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
 // meet is a script that begins to start or stop only when as many others are at it as there shall

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func TestFailedStartIsShownAndGivenAway(t *testing.T) {

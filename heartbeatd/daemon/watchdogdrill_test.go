@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/media/mediatest"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func TestWatchdogDrillNeverRunsBesideAGroup(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/node/state"
 )
 
 // What the daemon's scripts have in their environment besides the original's variables.

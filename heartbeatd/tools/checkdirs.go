@@ -7,7 +7,7 @@ import (
 	"os/exec"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/writer"
 )
 

@@ -10,14 +10,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/fencer"
-	"example.org/classicha.git/heartbeatd/internal/audit"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/fencing/fencer"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
+	"example.org/classicha.git/heartbeatd/service/audit"
 )
 
 // Finder looks at a configuration for more than its files say. found is known already.

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/fencer"
+	"example.org/classicha.git/heartbeatd/fencing/fencer"
 )
 
 // fenceConfig reads stonith lines as node a of two. The name of an agent tells its metadata.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"strconv"
 
+	"example.org/classicha.git/heartbeatd/admin/host"
+	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
-	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 )
 
 // This file has the checks that hb check shares with the verbs that set a node up.

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/netaddr"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 )
 
 const addressesTopic = "addresses"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/netaddr/nstest"
+	"example.org/classicha.git/heartbeatd/network/netaddr/nstest"
 )
 
 func TestCheckMentionsALeasedAddress(t *testing.T) {

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/admin/remote"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/internal/audit"
-	"example.org/classicha.git/heartbeatd/internal/drbd"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/node/drbd"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
+	"example.org/classicha.git/heartbeatd/service/audit"
 )
 
 // auditTimeout bounds the audit, which reads from file systems that may be suspended.

@@ -12,11 +12,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/admin/remote"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/internal/audit"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/service/audit"
 	"example.org/classicha.git/internal/redact"
 	"example.org/classicha.git/internal/wording"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/admin/remote"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // peerCheck runs hb_check --peer on serv-a and returns the lines about both nodes.

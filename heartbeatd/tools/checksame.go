@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"example.org/classicha.git/heartbeatd/admin/remote"
+	"example.org/classicha.git/heartbeatd/admin/verbs"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/wording"
 )
 

@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	drbd "example.org/classicha.git/drbdd/config"
-	drbdenv "example.org/classicha.git/drbdd/config/sysenv"
+	drbdenv "example.org/classicha.git/drbdd/control/sysenv"
+	"example.org/classicha.git/heartbeatd/admin/design"
+	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/internal/admin/design"
-	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/pausable"
+	"example.org/classicha.git/heartbeatd/node/pausable"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/internal/infile"
 )
 

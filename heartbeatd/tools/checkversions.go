@@ -3,7 +3,7 @@ package tools
 import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
 // versionFindings repeats what the node of v has found about the versions of the databases. No file shows that.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
 func TestCheckNamesEachDifferenceOfVersionsOnce(t *testing.T) {

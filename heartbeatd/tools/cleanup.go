@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/internal/redact"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
 // TestHbCleanup: what the daemon has forgotten is told a line each, and the exit code says whether there was anything.

@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/clientapi"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/getopt"
 )
 

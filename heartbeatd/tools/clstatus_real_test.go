@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/clientapi"
-	"example.org/classicha.git/heartbeatd/clientapi/apitest"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi/apitest"
 
 	"golang.org/x/sys/unix"
 )

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/clientapi"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi"
 )
 
 // The sub-commands of cl_status. They return the exit code.

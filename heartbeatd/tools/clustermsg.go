@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/infile"
 )
 

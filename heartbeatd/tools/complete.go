@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/admin/verbs"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
-	"example.org/classicha.git/heartbeatd/internal/agents/hetzner"
-	"example.org/classicha.git/heartbeatd/netaddr"
+	"example.org/classicha.git/heartbeatd/network/hetzner"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/internal/complete"
 	"example.org/classicha.git/internal/getopt"
 )

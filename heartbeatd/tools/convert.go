@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/convert"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
+	"example.org/classicha.git/heartbeatd/tools/convert"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/redact"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/convert"
+	"example.org/classicha.git/heartbeatd/tools/convert"
 )
 
 const smallCRM = "node 1: serv-a\nnode 2: serv-b\nprimitive ip IPaddr2 params ip=10.0.0.3 cidr_netmask=24\n"

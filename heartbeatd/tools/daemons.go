@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/drbdd/blockdev/flusher"
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/flusher"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/internal/install"
 	"example.org/classicha.git/internal/running"
 	"example.org/classicha.git/internal/screen"

@@ -13,13 +13,13 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/drbdd/flusher"
+	"example.org/classicha.git/drbdd/blockdev/flusher"
+	"example.org/classicha.git/heartbeatd/admin/remote"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/internal/running"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // oldDaemonEnv makes the test program act as heartbeatd 0.1.0, with this control socket, until its input ends.

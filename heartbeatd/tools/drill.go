@@ -14,16 +14,16 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/admin/outage"
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/internal/announce"
-	standbydrill "example.org/classicha.git/heartbeatd/internal/drill"
-	"example.org/classicha.git/heartbeatd/internal/outage"
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/network/announce"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/status/overview"
+	"example.org/classicha.git/heartbeatd/status/proof"
+	standbydrill "example.org/classicha.git/heartbeatd/tools/drill"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/getopt"
 )
 

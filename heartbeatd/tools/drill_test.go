@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
 // TestDrillLooksFirst: what is in the way of a take-over is said, and nothing is done.

@@ -13,12 +13,12 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	standbydrill "example.org/classicha.git/heartbeatd/internal/drill"
-	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
-	"example.org/classicha.git/heartbeatd/internal/scriptenv"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/node/scriptenv"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
+	"example.org/classicha.git/heartbeatd/service/drillstate"
+	"example.org/classicha.git/heartbeatd/status/proof"
+	standbydrill "example.org/classicha.git/heartbeatd/tools/drill"
 	"example.org/classicha.git/internal/wording"
 )
 

@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 
 	"golang.org/x/sys/unix"
 )

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
 // fifoReader makes a FIFO that HA_FIFO names and a reader for it, as the

@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 
-	netif "example.org/classicha.git/heartbeatd/internal/nic"
-	"example.org/classicha.git/heartbeatd/netaddr"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	netif "example.org/classicha.git/heartbeatd/network/nic"
 	"example.org/classicha.git/internal/getopt"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/netaddr/nstest"
+	"example.org/classicha.git/heartbeatd/network/netaddr/nstest"
 	"github.com/vishvananda/netlink"
 )
 

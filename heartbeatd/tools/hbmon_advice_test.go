@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/status/overview"
 )
 
 func TestHbmonQuotesTheCommandsThatEndTheBootWait(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	statustext "example.org/classicha.git/heartbeatd/internal/status/overview/terminal"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/status/overview"
+	statustext "example.org/classicha.git/heartbeatd/status/overview/terminal"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/screen"

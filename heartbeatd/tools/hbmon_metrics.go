@@ -5,9 +5,9 @@ import (
 	"errors"
 	"io"
 
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/metrics"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/status/metrics"
 )
 
 // hbmonMetrics prints what the page for Prometheus has, for the textfile collector of node_exporter. That heartbeat does not

@@ -9,10 +9,10 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/heartbeatd/internal/status/overview/page"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/heartbeatd/status/overview"
+	"example.org/classicha.git/heartbeatd/status/overview/page"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
 	"example.org/classicha.git/internal/pace"
 )

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
 	"example.org/classicha.git/internal/screen"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 
 	"github.com/creack/pty"
 )

@@ -3,8 +3,8 @@ package tools
 import (
 	"io"
 
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
-	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
+	"example.org/classicha.git/heartbeatd/admin/host"
+	"example.org/classicha.git/heartbeatd/admin/verbs"
 )
 
 // HbInit is hb_init. dir is the directory that heartbeat reads. It returns the exit code.

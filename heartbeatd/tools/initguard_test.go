@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/admin/host"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func playHeartbeat(t *testing.T, bin string) {

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/clientapi"
-	"example.org/classicha.git/heartbeatd/clientapi/apitest"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi/apitest"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 const realIpfail = "/usr/libexec/heartbeat/ipfail"

@@ -12,9 +12,9 @@ import (
 	"strconv"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/witness"
+	"example.org/classicha.git/heartbeatd/fencing/witness"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/infile"
 )

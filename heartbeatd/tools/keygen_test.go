@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/witness"
+	"example.org/classicha.git/heartbeatd/fencing/witness"
 )
 
 // TestHbKeygen: what it prints is an authkeys without a warning, and no secret comes twice.

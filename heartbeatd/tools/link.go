@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
 var linkUsageText = `usage: hb link [reset [LINK]]

@@ -17,10 +17,10 @@ import (
 	"al.essio.dev/pkg/shellescape"
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/admin/remote"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/remote"
-	"example.org/classicha.git/heartbeatd/timeline"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
+	"example.org/classicha.git/heartbeatd/status/timeline"
 	"example.org/classicha.git/internal/infile"
 )
 

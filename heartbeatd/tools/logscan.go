@@ -8,7 +8,7 @@ import (
 	"io"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/timeline"
+	"example.org/classicha.git/heartbeatd/status/timeline"
 	"example.org/classicha.git/internal/infile"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
 var maintUsageText = `usage: hb maint [on [REASON] | off]

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // HbAddnode is hb_addnode NODE...: all daemons take the nodes into their

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // standIn is an ssh that reaches the machines of a test: each runs its command in a mount and a network namespace of its

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/clientapi"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/outdate"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/infile"

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/clientapi"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/outdate"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // runOutdater is a run against a socket in dir.

@@ -13,14 +13,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/admin/host"
+	"example.org/classicha.git/heartbeatd/admin/remote"
+	"example.org/classicha.git/heartbeatd/admin/run"
+	"example.org/classicha.git/heartbeatd/admin/verbs"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
-	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
-	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/internal/getopt"
 )
 

@@ -13,13 +13,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"example.org/classicha.git/heartbeatd/admin/change"
+	"example.org/classicha.git/heartbeatd/admin/host"
+	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/internal/admin/change"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
-	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 	resourced "example.org/classicha.git/resource.d"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // servicePair is aPair with the same haresources and haext.cf on both nodes, and a systemctl that records its calls. In

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/resource/systemd"
+	"example.org/classicha.git/heartbeatd/node/resource/systemd"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/infile"
 )

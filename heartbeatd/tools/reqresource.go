@@ -5,7 +5,7 @@ import (
 	"io"
 	"os"
 
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // ReqResource is req_resource KEY: a node asks for a group of its own. Nothing

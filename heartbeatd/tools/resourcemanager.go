@@ -17,8 +17,8 @@ import (
 	"syscall"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/infile"

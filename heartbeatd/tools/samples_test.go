@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/admin/remote"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // sample compares a whole output, columns and all, with testdata/NAME.txt.

@@ -2,7 +2,7 @@ package tools
 
 import (
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/internal/redact"
 )
 

@@ -17,8 +17,8 @@ import (
 	"syscall"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/nic"
-	"example.org/classicha.git/heartbeatd/netaddr"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	"example.org/classicha.git/heartbeatd/network/nic"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/infile"

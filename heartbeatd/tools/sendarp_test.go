@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/netaddr/nstest"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/network/netaddr/nstest"
+	"example.org/classicha.git/tests/kit/testkit"
 	"github.com/mdlayher/packet"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // HbStandby is hb_standby [all|foreign|local|failback]: this node gives

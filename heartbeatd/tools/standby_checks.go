@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/status/overview"
+	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
 // switchover is a request of hb_standby or hb_takeover.

@@ -11,8 +11,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/status/overview"
 )
 
 // namesGroup reports whether the arguments of hb_standby or hb_takeover are meant as the name of a group.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
 // takeoverFromOff is hb_takeover --off NODE, the operator's confirmation that a lost node is powered off.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
 // daemonAtRisk serves the View of node b, whose peer a is dead. The channel gets each request to declare a node off.

@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/heartbeatd/admin/remote"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/remote"
-	"example.org/classicha.git/heartbeatd/timeline"
+	"example.org/classicha.git/heartbeatd/status/timeline"
 	"example.org/classicha.git/internal/getopt"
 )
 

@@ -12,7 +12,7 @@ import (
 // TestHbTimeline reads the logs where ha.cf has them, here and on the other node, whose clock is wrong.
 func TestHbTimeline(t *testing.T) {
 	etc := aPair(t)
-	const real = "../timeline/testdata/heartbeat-3.0.6/"
+	const real = "../status/timeline/testdata/heartbeat-3.0.6/"
 	log := filepath.Join(t.TempDir(), "ha-log")
 	for _, h := range []string{"serv-a", "serv-b"} {
 		write(t, etc(h, "ha.d", "ha.cf"), strings.Replace(pairHA, "logfacility local0\n", "logfile "+log+"\n", 1))

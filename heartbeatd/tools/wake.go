@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/netaddr"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
 	"example.org/classicha.git/internal/getopt"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/netaddr"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
 	"example.org/classicha.git/internal/getopt"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/sickfs"
+	"example.org/classicha.git/tests/kit/sickfs"
 )
 
 func writeAndCheck(t *testing.T, f File, text string) {

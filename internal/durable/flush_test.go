@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"example.org/classicha.git/internal/flushtest"
+	"example.org/classicha.git/tests/kit/flushtest"
 )
 
 // Without the first fsync, a crash can leave the new name without its content. Without the second, it can undo the rename.

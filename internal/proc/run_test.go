@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func TestOnlyAnExitHasAnExitCode(t *testing.T) {

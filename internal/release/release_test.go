@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func TestCommitOfModuleVersion(t *testing.T) {

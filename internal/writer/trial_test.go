@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"example.org/classicha.git/internal/sickfs"
+	"example.org/classicha.git/tests/kit/sickfs"
 )
 
 func TestQuickTrialNoticesAnExt4Error(t *testing.T) {

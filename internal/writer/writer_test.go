@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/internal/durable"
-	"example.org/classicha.git/internal/sickfs"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/sickfs"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func startProcess(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"example.org/classicha.git/internal/s3test"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/s3test"
 )
 
 // setup is F, W, FW, B (a bucket), or BP (a bucket behind a proxy that loses, delays and repeats requests).

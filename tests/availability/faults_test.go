@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // role names the node that a fault hits, by what the node did before the fault.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // These setups follow docs/how-to/rented-servers.md. eth0 is the private network, and eth2 the public one, on which the

@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"example.org/classicha.git/internal/pace"
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/figures"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // The rows of the comparison. All but the last are events.

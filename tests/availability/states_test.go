@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/s3test"
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/s3test"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // lack is what a state takes away from the cluster.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/figures"
+	"example.org/classicha.git/tests/kit/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/kit/testkit"
 	"example.org/classicha.git/tests/lab/records"
 )
 

@@ -15,11 +15,11 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/daemon"
-	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
 	"example.org/classicha.git/heartbeatd/tools"
+	"example.org/classicha.git/heartbeatd/tools/rehearse/hbsim"
 	"example.org/classicha.git/internal/complete"
 	"example.org/classicha.git/internal/getopt"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 const mainFile = "../../heartbeatd/main.go"

@@ -16,7 +16,7 @@ import (
 
 	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/daemon"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // drbdProgram returns a link to drbdd under one of its names.

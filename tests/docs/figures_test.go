@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/figures"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // This file copies docs/internals/figures.tsv into the pages. testdata/figures.txt says where each figure stands, so

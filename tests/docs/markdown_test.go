@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // This file renders the manual pages as Markdown. It knows only the roff that they use, and fails on anything else.

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"example.org/classicha.git/drbdd/status"
-	heartbeatd "example.org/classicha.git/heartbeatd/metrics"
+	heartbeatd "example.org/classicha.git/heartbeatd/status/metrics"
 	"example.org/classicha.git/internal/metrics"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 const metricsIntro = `# Metrics

@@ -7,7 +7,7 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 const generatedNotice = "<!-- \"make docs\" generates this page. -->\n"

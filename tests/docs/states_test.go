@@ -141,12 +141,12 @@ func TestStatesOfHeartbeat(t *testing.T) {
 	for _, kind := range []string{"Status", "Phase", "standbyState", "GroupState"} {
 		same(t, kind, draw[kind], wordsOf(t, src.String(), kind))
 	}
-	words, err := os.ReadFile("../../heartbeatd/quorum/word.go")
+	words, err := os.ReadFile("../../heartbeatd/cluster/quorum/word.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	same(t, "Word", draw["Word"], wordsOf(t, string(words), "Word"))
-	watch, err := os.ReadFile("../../heartbeatd/monitor/watch.go")
+	watch, err := os.ReadFile("../../heartbeatd/cluster/monitor/watch.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -171,7 +171,7 @@ func TestPathsInTheSources(t *testing.T) {
 func sources(t *testing.T) []string {
 	t.Helper()
 	var out []string
-	for _, dir := range []string{"heartbeatd", "drbdd", "internal", "resource.d", "etc"} {
+	for _, dir := range []string{"heartbeatd", "drbdd", "internal", "tests/kit", "resource.d", "etc"} {
 		err := filepath.WalkDir(filepath.Join("../..", dir), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || !d.Type().IsRegular() || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "testdata") {
 				return err

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/hetznertest"
+	"example.org/classicha.git/tests/kit/hetznertest"
 	"example.org/classicha.git/tests/lab"
 )
 

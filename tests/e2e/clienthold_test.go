@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 var heldPorts = []string{"192.168.77.100:5000", "[fd77::100]:5000"}

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 

@@ -11,15 +11,15 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestHostsARM64Formats runs the tests of the wire and disk formats, whose recordings and golden files come from amd64.
 func TestHostsARM64Formats(t *testing.T) {
 	needRecipes(t)
 	onHost(t, `GOARCH=arm64 go test -exec qemu-aarch64 ./drbdd/wire/... ./drbdd/metadata ./drbdd/metadata/v09 ./drbdd/metadata/lastknown \
-		./drbdd/internal/chunksum ./drbdd/internal/snapstore ./heartbeatd/message ./heartbeatd/internal/seal`)
+		./drbdd/metadata/chunksum ./drbdd/snapshot/snapstore ./heartbeatd/wire/message ./heartbeatd/wire/seal`)
 }
 
 // armNode is an emulated machine in the place of serv-b. It has its own kernel, and no systemd.

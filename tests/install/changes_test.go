@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestChanges changes a cluster with PostgreSQL and a witness while a node fails, is away, or is in maintenance mode.

@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // packaged is where a package has what make install puts at a path.

@@ -58,7 +58,7 @@ func TestHarmless(t *testing.T) {
 	}
 	machines.Require(t)
 	repeater := filepath.Join(t.TempDir(), "repeat")
-	noError(t, machines.RunOnHost("go", "test", "-c", "-o", repeater, "../../heartbeatd/internal/agents/hbservice"))
+	noError(t, machines.RunOnHost("go", "test", "-c", "-o", repeater, "../../heartbeatd/service/hbservice"))
 	for _, row := range harmlessRows {
 		t.Run(row.word, func(t *testing.T) {
 			mysql := os.Getenv("HARMLESS_MYSQL")

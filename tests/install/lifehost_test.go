@@ -10,7 +10,7 @@ import (
 func TestLifeHostContract(t *testing.T) {
 	needSystemd(t)
 	image := freshImage(t)
-	noError(t, machines.RunOnHost("go", "test", "-C", repo, "-c", "-o", image.Path("/usr/local/bin/contract"), "./heartbeatd/internal/admin/hosttest"))
+	noError(t, machines.RunOnHost("go", "test", "-C", repo, "-c", "-o", image.Path("/usr/local/bin/contract"), "./heartbeatd/admin/hosttest"))
 	image.Write("/srv/db/data", "precious\n", 0o644)
 	image.Write("/etc/systemd/system/db.service", "[Service]\nExecStart=/bin/sh -c 'exec sleep infinity >>/srv/db/data'\n[Install]\nWantedBy=multi-user.target\n", 0o644)
 	f := &fresh{machines.NewSite(t, image, machines.SiteOptions{DiskSize: 128 << 20}), t}

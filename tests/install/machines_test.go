@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestMachines checks the lab itself: each feature that makes a machine resemble a real server must work.

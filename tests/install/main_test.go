@@ -9,8 +9,8 @@ import (
 	"sync"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 

@@ -4,7 +4,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestNeedrestartSkipsTheDaemons evaluates our files as needrestart does. The distribution's own entries must remain.

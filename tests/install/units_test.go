@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // bootAlone boots the image as the only machine of a lab. The machine has an empty disk, /dev/sda1.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 const (

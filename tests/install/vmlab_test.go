@@ -16,9 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/internal/pace"
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
 	"example.org/classicha.git/tests/kernel/vm"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // libvirtPackages are those that the guide to virtual machines installs.

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.org/classicha.git/drbdd/flusher"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/drbdd/blockdev/flusher"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestCgoBuild checks that all threads of a drbdd that was built with cgo have PR_SET_IO_FLUSHER. Containers often

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/kernel/vm"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestKillsOnOldKernel kills drbdd 20 times under PostgreSQL on a connected mirror, on the test system's kernel.

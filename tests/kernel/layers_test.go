@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestLayers tests the layers that servers have: the distribution's LVM without a filter, a busy mount and a bond.

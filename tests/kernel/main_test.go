@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/kernel/vm"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func TestMain(m *testing.M) {

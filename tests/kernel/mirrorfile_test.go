@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/drbdd/blockdev/disk/disktest"
 	"example.org/classicha.git/drbdd/blockdev/export"
-	"example.org/classicha.git/drbdd/disk/disktest"
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/kernel/vm"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // These scripts run in the guest. /system has the mirror's file, drbdd with its log, and the swap space.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/kernel/vm"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // These tests run heartbeatd in a guest with real drivers, and really reset that guest. QEMU then ends.

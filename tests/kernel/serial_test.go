@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/media"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/network/media"
+	"example.org/classicha.git/tests/kit/testkit"
 	"golang.org/x/sys/unix"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // side is one of the two nodes: drbdd or the kernel. Both take the same commands and

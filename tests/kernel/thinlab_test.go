@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/drbdd/disk"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/drbdd/blockdev/disk"
 	"example.org/classicha.git/tests/kernel/vm"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // The tests of thin storage run inside a virtual machine that has dm-thin, the kernel's DRBD and this machine's

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/tlskeys"
-	"example.org/classicha.git/internal/tlskeys/keystest"
+	"example.org/classicha.git/drbdd/peer/tlskeys"
+	"example.org/classicha.git/drbdd/peer/tlskeys/keystest"
 	"example.org/classicha.git/tests/kernel/talk"
 	"example.org/classicha.git/tests/kernel/vm"
 )

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/kernel/vm"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestUblk runs the tests of ublk devices (drbdd/blockdev/ublk) on the kernel of Debian 13, which has ublk: what holds for

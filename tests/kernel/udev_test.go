@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // udevProgramEnv names the drbdd to install. It is set only inside the virtual machine.

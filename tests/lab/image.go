@@ -6,7 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // Image says which programs a node sees.

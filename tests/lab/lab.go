@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // Options describe a lab. The zero value is two nodes, node1 and node2, with

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // LogLine is one datagram that a node's /dev/log received.

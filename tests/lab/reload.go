@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // Reload replaces a file of ha.d, reloads heartbeat, and waits until the node logs the text.

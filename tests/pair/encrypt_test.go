@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/tlskeys/keystest"
+	"example.org/classicha.git/drbdd/peer/tlskeys/keystest"
 	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/lab"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/kit/testkit"
 	"example.org/classicha.git/tests/lab/manual"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.org/classicha.git/drbdd/flusher"
+	"example.org/classicha.git/drbdd/blockdev/flusher"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 

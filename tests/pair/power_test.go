@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestPlannedPowerDown: the UPS of the active machine runs empty and apcupsd runs the

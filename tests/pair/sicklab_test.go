@@ -14,8 +14,8 @@ import (
 	"time"
 
 	core "example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/internal/sickfs"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/sickfs"
+	"example.org/classicha.git/tests/kit/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 

@@ -93,13 +93,13 @@ func importChain(imports map[string][]string, from, target string) []string {
 	return search(from)
 }
 
-const adminDir = "heartbeatd/internal/admin"
+const adminDir = "heartbeatd/admin"
 
 // TestOnlyHostImportsRemote keeps every request of a verb behind the interface that has a twin in memory.
 func TestOnlyHostImportsRemote(t *testing.T) {
 	var importers []string
 	for dir, imports := range productImports(t) {
-		if strings.HasPrefix(dir, adminDir+"/") && slices.Contains(imports, "heartbeatd/remote") {
+		if strings.HasPrefix(dir, adminDir+"/") && slices.Contains(imports, "heartbeatd/admin/remote") {
 			importers = append(importers, dir)
 		}
 	}

@@ -14,13 +14,13 @@ import (
 // pure lists the packages that decide (docs/architecture.md, "A pure core in a thin shell"). A
 // package that is not there yet is skipped; tests of these packages may do what they like.
 var pure = []string{
-	"heartbeatd/internal/arbiter",
-	"heartbeatd/cluster", "heartbeatd/message", "heartbeatd/config", "heartbeatd/config/check", "heartbeatd/monitor", "heartbeatd/metrics", "heartbeatd/fence", "heartbeatd/outdate", "heartbeatd/quorum", "heartbeatd/rehearse", "heartbeatd/timeline", "heartbeatd/setup", "heartbeatd/convert", "heartbeatd/ipaddr", "heartbeatd/internal/addrword", "heartbeatd/internal/catalog", "heartbeatd/internal/inventory",
-	"heartbeatd/internal/status/health", "heartbeatd/internal/status/overview", "heartbeatd/internal/status/stopnote", "heartbeatd/internal/manifest", "heartbeatd/internal/admin/storage", "heartbeatd/internal/admin/storage/disks", "heartbeatd/internal/services", "heartbeatd/internal/published",
-	"heartbeatd/internal/backup", "heartbeatd/internal/announce", "heartbeatd/internal/announce/tsigkey", "heartbeatd/internal/seal",
-	"heartbeatd/internal/plan",
-	"heartbeatd/internal/status/problem", "heartbeatd/internal/status/notstarted", "heartbeatd/internal/admin/design", "heartbeatd/internal/admin/files", "heartbeatd/internal/needs", "heartbeatd/internal/status/proof",
-	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/rate", "drbdd/replica/size", "drbdd/replica/internal/actlog", "drbdd/replica/internal/currency", "drbdd/replica/internal/invariants", "drbdd/replica/internal/lag", "drbdd/replica/internal/metastore", "drbdd/replica/internal/pace", "drbdd/replica/internal/rangelock", "drbdd/replica/internal/sched", "drbdd/replica/internal/sumcache", "drbdd/internal/chunksum", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "drbdd/verbatim", "drbdd/config",
+	"heartbeatd/cluster/arbiter",
+	"heartbeatd/cluster", "heartbeatd/wire/message", "heartbeatd/config", "heartbeatd/config/check", "heartbeatd/cluster/monitor", "heartbeatd/status/metrics", "heartbeatd/catalog/fence", "heartbeatd/cluster/outdate", "heartbeatd/cluster/quorum", "heartbeatd/tools/rehearse", "heartbeatd/status/timeline", "heartbeatd/admin/setup", "heartbeatd/tools/convert", "heartbeatd/catalog/ipaddr", "heartbeatd/catalog/addrword", "heartbeatd/catalog", "heartbeatd/config/inventory",
+	"heartbeatd/status/health", "heartbeatd/status/overview", "heartbeatd/status/stopnote", "heartbeatd/wire/manifest", "heartbeatd/admin/storage", "heartbeatd/admin/storage/disks", "heartbeatd/catalog/services", "heartbeatd/config/published",
+	"heartbeatd/service/backup", "heartbeatd/network/announce", "heartbeatd/config/tsigkey", "heartbeatd/wire/seal",
+	"heartbeatd/cluster/plan",
+	"heartbeatd/cluster/problem", "heartbeatd/cluster/notstarted", "heartbeatd/admin/design", "heartbeatd/admin/files", "heartbeatd/catalog/needs", "heartbeatd/status/proof",
+	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/rate", "drbdd/replica/size", "drbdd/replica/internal/actlog", "drbdd/replica/internal/currency", "drbdd/replica/internal/invariants", "drbdd/replica/internal/lag", "drbdd/replica/internal/metastore", "drbdd/replica/internal/pace", "drbdd/replica/internal/rangelock", "drbdd/replica/internal/sched", "drbdd/replica/internal/sumcache", "drbdd/metadata/chunksum", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "internal/verbatim", "drbdd/config",
 	"internal/filetext", "internal/metrics", "internal/random", "internal/redact", "internal/sim", "internal/wording",
 }
 

@@ -33,15 +33,15 @@ var (
 var keepsOldName = map[string]string{
 	"heartbeatd/config/dirs_nodes.go":                         "ipfail, and hb_standby", // Heartbeat prints it.
 	"heartbeatd/cluster/internal/safety/failover/operator.go": "hb_takeover --off",      // Programs match Override.Commands.
-	"heartbeatd/internal/status/overview/samples/samples.go":  "hb_takeover --off",      // It is a sample of that.
-	"heartbeatd/witness/check.go":                             "(hb_check)",             // It is sent to the witness.
-	"heartbeatd/remote/facts.go":                              `"$ours" hb_mon`,         // It also runs on older releases.
+	"heartbeatd/status/overview/samples/samples.go":           "hb_takeover --off",      // It is a sample of that.
+	"heartbeatd/fencing/witness/check.go":                     "(hb_check)",             // It is sent to the witness.
+	"heartbeatd/admin/remote/facts.go":                        `"$ours" hb_mon`,         // It also runs on older releases.
 	"heartbeatd/tools/resourcemanager.go":                     "cannot run hb_standby",  // That program has failed.
-	"heartbeatd/internal/admin/verbs/propagate.go":            "ha_propagate",           // The command speaks of itself.
+	"heartbeatd/admin/verbs/propagate.go":                     "ha_propagate",           // The command speaks of itself.
 	"heartbeatd/tools/propagate.go":                           "ha_propagate",           // So does its usage.
-	"heartbeatd/internal/admin/change/survey.go":              "ha_propagate",           // hb apply has just refused.
-	"heartbeatd/internal/admin/provision/start.go":            "ha_propagate",           // The cluster has not formed yet.
-	"heartbeatd/remote/copy.go":                               "ha_propagate again",     // It copies without a reload.
+	"heartbeatd/admin/change/survey.go":                       "ha_propagate",           // hb apply has just refused.
+	"heartbeatd/admin/provision/start.go":                     "ha_propagate",           // The cluster has not formed yet.
+	"heartbeatd/admin/remote/copy.go":                         "ha_propagate again",     // It copies without a reload.
 }
 
 // TestTextsNameTheVerbs keeps one name for each command in messages, samples and examples.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func has(addr string) func() bool {

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/netaddr"
-	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/heartbeatd/resource/addrscript"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/node/resource/addrscript"
+	"example.org/classicha.git/tests/kit/testkit"
 
 	"github.com/mdlayher/packet"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // fakeDocker is an engine with its Compose tool. Its one container exists while the file "state" does, and takes its

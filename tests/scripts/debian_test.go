@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // runner is heartbeatd's own way to scripts, with a log to look at.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/drbdd/config"
-	"example.org/classicha.git/drbdd/config/sysenv"
+	"example.org/classicha.git/drbdd/control/sysenv"
 	"example.org/classicha.git/drbdd/daemon"
 )
 

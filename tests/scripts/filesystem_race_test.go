@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // parentMount returns a directory on a mount with that propagation. Under systemd, all mounts are shared.

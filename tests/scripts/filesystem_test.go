@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // disk makes a block device with a file system; it is detached at the end.

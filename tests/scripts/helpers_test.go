@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // result of one call of a script.

@@ -18,7 +18,7 @@ import (
 	"syscall"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func TestMain(m *testing.M) {

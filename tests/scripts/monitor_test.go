@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // recurring is the environment of a monitor's check.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // withInterface makes the interface vip0 for one test. A test may rename it to lan0 and add the bridge br7.

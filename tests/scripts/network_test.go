@@ -13,7 +13,7 @@ import (
 
 	"github.com/mdlayher/packet"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // ownPrograms puts commands of the project into the PATH of the scripts.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // apacheConf writes a configuration for a server on the loopback interface.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // sh runs text with our shellfuncs read in, as a script of a user would.

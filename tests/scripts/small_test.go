@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/convert"
-	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/tools/convert"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func execOut(args ...string) (string, error) {

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/monitor"
-	"example.org/classicha.git/heartbeatd/probe"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/service/probe"
 )
 
 // helperFaults are the bodies of broken programs. The shell exits with 127 for a missing one.

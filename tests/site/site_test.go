@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit/browser"
+	"example.org/classicha.git/tests/kit/testkit/browser"
 )
 
 // sticksOut names an element that is wider than the window, unless it scrolls within its own box.

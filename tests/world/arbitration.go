@@ -8,8 +8,8 @@ import (
 	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/watchdog"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/fencing/watchdog"
 )
 
 // This file is the part of the daemon and of the hardware that the clusters of hb_init need: the witness, the watchdog
@@ -161,7 +161,7 @@ func (h *heart) setPaused(paused bool, done cluster.Event) {
 	h.event(done)
 }
 
-// feedWatchdog follows heartbeatd/daemon/watchdog with devices that count whole seconds. Even seeds have softdog, and
+// feedWatchdog follows heartbeatd/fencing/watchdog with devices that count whole seconds. Even seeds have softdog, and
 // odd seeds a hardware watchdog, which is not fed below its shortest timeout.
 func (h *heart) feedWatchdog(within time.Duration) {
 	w, boot := h.m.w, h.m.boot

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file decides whether a Secondary is barred, for the exception barredByCluster. It looks at the simulated disk, the

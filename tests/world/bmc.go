@@ -11,7 +11,7 @@ import (
 const (
 	agentTimeout = 20 * second // For this long, fence_ipmilan tries to reach a BMC.
 	slowPowerOff = 8 * second  // A slow BMC needs this long to cut the power.
-	powerOnPause = 10 * second // These two are those of heartbeatd/fencer.
+	powerOnPause = 10 * second // These two are those of heartbeatd/fencing/fencer.
 	powerOnLimit = 5 * time.Minute
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/outdate"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // H1 to H4, seen from outside: the world knows what runs where, and asks no node.

@@ -5,7 +5,7 @@ import (
 
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // Config is what the two machines and their world are like.

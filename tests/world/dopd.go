@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/outdate"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
 	"example.org/classicha.git/internal/sim"
 )
 

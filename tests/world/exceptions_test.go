@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.org/classicha.git/internal/sim/invariants"
+	"example.org/classicha.git/tests/kit/invariants"
 	"example.org/classicha.git/tests/world"
 )
 

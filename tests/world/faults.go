@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // Fault is something that happens at a time, as a line of text: "12.5s power off serv-a 8s".

@@ -10,9 +10,9 @@ import (
 
 	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/outdate"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
 	"example.org/classicha.git/internal/sim"
-	"example.org/classicha.git/internal/sim/coretrace"
+	"example.org/classicha.git/tests/kit/coretrace"
 )
 
 // heart is heartbeatd on a machine: the core, and what the daemon does around it.

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/sim/invariants"
-	"example.org/classicha.git/internal/sim/seeds"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/tests/kit/invariants"
+	"example.org/classicha.git/tests/kit/seeds"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // part is something that not every setup has.

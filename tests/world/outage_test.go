@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/tests/kit/seeds"
 )
 
 // TestOutageLengths cuts off the active node or all hosts for each length of time. The nodes have the stop time of

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // This file pauses a machine as a hypervisor does: its clock, its timers and its watchdog stop too.

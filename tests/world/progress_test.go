@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/tests/kit/seeds"
 	"example.org/classicha.git/tests/world"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/tests/kit/seeds"
 	"example.org/classicha.git/tests/world"
 )
 

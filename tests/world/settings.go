@@ -10,12 +10,12 @@ import (
 
 	"example.org/classicha.git/drbdd/control/options"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/heartbeatd/admin/setup"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon"
 	"example.org/classicha.git/heartbeatd/daemon/daemontest"
-	"example.org/classicha.git/heartbeatd/daemon/watchdog"
-	"example.org/classicha.git/heartbeatd/setup"
+	"example.org/classicha.git/heartbeatd/fencing/watchdog"
 )
 
 // Setups are the clusters of hb init: with fence devices, a witness host, both, or a bucket. A suffix stands for

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
-// This file follows heartbeatd/internal/bucket with a store that needs nearly its whole timeout for each request. An answer
+// This file follows heartbeatd/fencing/bucket with a store that needs nearly its whole timeout for each request. An answer
 // takes a read, and also a write and another read if the holder of the vote changes.
 
 const storeDelay = 1490 * time.Millisecond

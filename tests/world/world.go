@@ -8,8 +8,8 @@ import (
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/sim"
 )
 

@@ -11,7 +11,7 @@ import (
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/align"
 	"example.org/classicha.git/drbdd/blockdev/blocktest"
-	"example.org/classicha.git/drbdd/disk/disktest"
+	"example.org/classicha.git/drbdd/blockdev/disk/disktest"
 )
 
 // open makes a device with sectors of 4096 bytes and one of 512 in front of it.

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestUsers checks that an open partition and a mapping keep a kernel block device in place, and that the

@@ -15,7 +15,7 @@ import (
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/devnode"
 	"example.org/classicha.git/drbdd/blockdev/internal/child"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 )
 
 // Keeper holds the descriptors of a device beside us, so that it outlives the process; see

@@ -19,9 +19,9 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/blocktest"
+	"example.org/classicha.git/drbdd/blockdev/disk"
 	"example.org/classicha.git/drbdd/blockdev/fuse/keeper"
-	"example.org/classicha.git/drbdd/disk"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 	"example.org/classicha.git/internal/fdwait"
 )
 

@@ -16,7 +16,7 @@ import (
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/devnode"
 	"example.org/classicha.git/drbdd/blockdev/internal/child"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 )
 
 const (

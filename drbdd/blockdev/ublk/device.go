@@ -15,7 +15,7 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/devnode"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 )
 
 // Options of Attach and Resume.

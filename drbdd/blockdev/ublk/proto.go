@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 )
 
 // ne is the byte order of the machine, as in all that goes to its kernel.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 )
 
 // depth is how many requests the kernel has under way, maxIO the largest of them. Each tag has a buffer of that size, which

@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
-	"example.org/classicha.git/drbdd/disk"
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/blockdev/disk"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 )
 
 // slow keeps each request for a while before and after it is carried out, so that a kill always

@@ -7,7 +7,7 @@ import (
 
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/metadata/mdio"
-	"example.org/classicha.git/internal/flushtest"
+	"example.org/classicha.git/tests/kit/flushtest"
 )
 
 // A disk may reorder the writes between two flushes, so each step needs a flush of its own.

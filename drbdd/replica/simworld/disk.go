@@ -3,7 +3,7 @@ package simworld
 import (
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/sim"

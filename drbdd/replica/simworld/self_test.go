@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"testing"
 
-	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/tests/kit/seeds"
 )
 
 // simple leaves out of the world what the stub knows nothing of.

@@ -10,9 +10,9 @@ import (
 
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/replica/simworld"
-	"example.org/classicha.git/internal/sim/invariants"
-	"example.org/classicha.git/internal/sim/seeds"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/tests/kit/invariants"
+	"example.org/classicha.git/tests/kit/seeds"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // core is the real one.

@@ -12,7 +12,7 @@ import (
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/replica/internal/tracetest"
 	"example.org/classicha.git/drbdd/replica/simworld"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // sampleSeeds is the number of seeds, from 1 on, that each simulation runs without RP_SEEDS. Their trace hashes are committed.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/drbdd/config"
-	"example.org/classicha.git/internal/drbddiff"
+	"example.org/classicha.git/drbdd/status/drbddiff"
 )
 
 // adjust asks what is configured now and plans the difference (drbd-cli 2.4).

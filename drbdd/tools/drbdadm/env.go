@@ -12,8 +12,8 @@ import (
 	"golang.org/x/term"
 
 	"example.org/classicha.git/drbdd/config"
-	"example.org/classicha.git/drbdd/config/sysenv"
 	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/control/sysenv"
 	"example.org/classicha.git/drbdd/replica"
 )
 

@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/internal/snapshots"
+	"example.org/classicha.git/drbdd/snapshot/snapshots"
 	"example.org/classicha.git/drbdd/wire"
 )
 

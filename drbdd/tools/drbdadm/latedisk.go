@@ -9,7 +9,7 @@ import (
 	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/control/options"
-	"example.org/classicha.git/internal/drbddiff"
+	"example.org/classicha.git/drbdd/status/drbddiff"
 )
 
 // attachOrAwait is attachSteps, but at a boot it leaves a missing disk to drbdd, which attaches it when it appears.

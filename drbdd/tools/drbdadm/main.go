@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/drbdd/config"
-	"example.org/classicha.git/drbdd/config/sysenv"
+	"example.org/classicha.git/drbdd/control/sysenv"
 	"example.org/classicha.git/internal/getopt"
 )
 

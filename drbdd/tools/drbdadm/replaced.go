@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/internal/replaced"
+	"example.org/classicha.git/drbdd/metadata/replaced"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/internal/wording"
 )

@@ -15,7 +15,7 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/status"
-	"example.org/classicha.git/internal/drbddiff"
+	"example.org/classicha.git/drbdd/status/drbddiff"
 )
 
 // obedient is a daemon that does what up says, and shows it.

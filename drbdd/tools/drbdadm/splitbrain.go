@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/drbdd/changes"
 	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/metadata/changes"
 	"example.org/classicha.git/internal/infile"
 )
 

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/drbdd/changes"
 	"example.org/classicha.git/drbdd/control"
 	md "example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/metadata/changes"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/internal/views"
+	"example.org/classicha.git/drbdd/snapshot/views"
 )
 
 var (

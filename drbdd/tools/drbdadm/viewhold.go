@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/internal/viewmount"
-	"example.org/classicha.git/drbdd/internal/views"
+	"example.org/classicha.git/drbdd/snapshot/viewmount"
+	"example.org/classicha.git/drbdd/snapshot/views"
 	"example.org/classicha.git/internal/proc"
 )
 

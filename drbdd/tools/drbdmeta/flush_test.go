@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"example.org/classicha.git/internal/flushtest"
+	"example.org/classicha.git/tests/kit/flushtest"
 )
 
 func TestCommandsFlushTheMetadata(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
-	"example.org/classicha.git/drbdd/verbatim"
 	"example.org/classicha.git/internal/lockfile"
+	"example.org/classicha.git/internal/verbatim"
 )
 
 // maxMinor is the largest minor number that Linux has.

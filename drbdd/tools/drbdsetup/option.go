@@ -8,7 +8,7 @@ import (
 	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/control/options"
-	"example.org/classicha.git/drbdd/verbatim"
+	"example.org/classicha.git/internal/verbatim"
 )
 
 // value converts an option as it was written to what a request has.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/drbdd/config"
-	"example.org/classicha.git/drbdd/config/sysenv"
+	"example.org/classicha.git/drbdd/control/sysenv"
 	"example.org/classicha.git/internal/complete"
 	"example.org/classicha.git/internal/getopt"
 )

@@ -18,7 +18,7 @@ import (
 	"hash"
 	"hash/crc32"
 
-	"example.org/classicha.git/drbdd/verbatim"
+	"example.org/classicha.git/internal/verbatim"
 )
 
 // ChallengeSize is the number of random bytes of our challenge; a peer may send up

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"unicode"
 
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/catalog/addrword"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/addrword"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // maxLabel is the longest name of an interface, with its label.

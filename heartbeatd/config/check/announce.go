@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/announce/tsigkey"
+	"example.org/classicha.git/heartbeatd/config/tsigkey"
 )
 
 const trafficStays = "traffic would not follow a failover"

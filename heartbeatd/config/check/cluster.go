@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // media looks for redundancy: a cluster with one link splits when it breaks.

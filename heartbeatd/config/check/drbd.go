@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // drbd checks that drbd.conf has what drbddisk or drbdupper names.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/monitor"
-	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // alerts looks at who would be told, and how.

@@ -3,8 +3,8 @@ package check
 import (
 	"slices"
 
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // singleFaults lists the single faults that two nodes survive only with a witness. The findings are only advice, because

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // staleCopies warns of each mirror whose standby is not outdated when replication breaks, and can therefore be promoted

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/fence"
 )
 
 // fenceHabits looks at what hb_check alone tells of devices that can be used.

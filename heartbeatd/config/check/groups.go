@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // runnable asks for each resource whose script has the right name whether the

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // filesystem checks DEVICE and MOUNTPOINT of one Filesystem.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/published"
+	"example.org/classicha.git/heartbeatd/config/published"
 	"example.org/classicha.git/internal/redact"
 )
 

@@ -10,7 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/config/configtest"
-	"example.org/classicha.git/heartbeatd/internal/inventory/spellings"
+	"example.org/classicha.git/heartbeatd/config/inventory/spellings"
 )
 
 // expectOne checks that haresources has exactly one finding of the level and text in want, or none if want is empty.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // storage checks what groups say about disks: DRBD resources, devices, mount

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/fence"
 )
 
 // Heartbeat is the program of the original.

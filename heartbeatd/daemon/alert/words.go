@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
 )
 
 // This file is an alert as a program reads it: in variables of ours, and in those of Pacemaker's agents.

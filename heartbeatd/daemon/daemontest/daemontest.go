@@ -3,8 +3,8 @@
 package daemontest
 
 import (
-	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/drbd"
+	"example.org/classicha.git/heartbeatd/admin/storage"
+	"example.org/classicha.git/heartbeatd/node/drbd"
 )
 
 // MirrorReader turns drbdd's status into reports for the cluster core.

@@ -3,8 +3,8 @@ package dopd
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/outdate"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // defaultQuorumWait is as long as drbd-peer-outdater would pause after a refusal.

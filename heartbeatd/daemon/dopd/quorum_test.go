@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/outdate"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // undecided is a cluster whose peer is dead. It lacks quorum until it has been asked a number of times.

@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/clientapi"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/outdate"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/hlog"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 
 	"go.uber.org/goleak"
 )

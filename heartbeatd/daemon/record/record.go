@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/timeline"
+	"example.org/classicha.git/heartbeatd/status/timeline"
 	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/writer"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/timeline"
+	"example.org/classicha.git/heartbeatd/status/timeline"
 )
 
 // sceneOf is as much of a view as hb_sim can set up again.

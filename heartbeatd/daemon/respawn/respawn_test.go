@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/internal/hlog"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 
 	"go.uber.org/goleak"
 )

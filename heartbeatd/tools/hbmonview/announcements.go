@@ -2,7 +2,7 @@ package hbmonview
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/announce"
+	"example.org/classicha.git/heartbeatd/network/announce"
 	"example.org/classicha.git/internal/screen"
 	"example.org/classicha.git/internal/wording"
 )

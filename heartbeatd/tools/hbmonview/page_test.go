@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/heartbeatd/internal/status/overview/page"
+	"example.org/classicha.git/heartbeatd/status/health"
+	"example.org/classicha.git/heartbeatd/status/overview"
+	"example.org/classicha.git/heartbeatd/status/overview/page"
 
 	"golang.org/x/net/html"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/internal/screen"
 	"example.org/classicha.git/internal/wording"
 )

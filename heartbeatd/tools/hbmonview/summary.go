@@ -2,7 +2,7 @@ package hbmonview
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/internal/screen"
 )
 

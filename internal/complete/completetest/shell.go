@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/internal/complete"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // Shells are those that Open can start.

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // serve runs a page until the test ends, and returns when it accepts connections.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 const (

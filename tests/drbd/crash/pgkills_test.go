@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/internal/pgsnap"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestKillUnderPgbench kills the Primary's drbdd while PostgreSQL commits, with the request journal of kernels before

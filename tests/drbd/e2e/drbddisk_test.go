@@ -4,8 +4,8 @@ import (
 	"os"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestDrbddiskWithBrokenParts runs the script against a real mirror while the things that it calls fail, hang or are missing.

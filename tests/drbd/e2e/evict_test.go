@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/drbdd/disk/disktest"
+	"example.org/classicha.git/drbdd/blockdev/disk/disktest"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 

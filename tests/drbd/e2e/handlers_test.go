@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // TestHandlers: the scripts for handlers, called by drbdd: while it waits for their end they can ask what it knows.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // crashDisks makes disks in memory that a power cut robs and that can be bad.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/drbdd/changes"
+	"example.org/classicha.git/drbdd/metadata/changes"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 

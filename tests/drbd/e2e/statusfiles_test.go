@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"testing"
 
-	"example.org/classicha.git/internal/sickfs"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/kit/sickfs"
 )
 
 const (

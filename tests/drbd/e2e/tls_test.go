@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.org/classicha.git/drbdd/peer/tlskeys/keystest"
 	"example.org/classicha.git/drbdd/status"
-	"example.org/classicha.git/internal/tlskeys/keystest"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // shell runs a script that must succeed, and returns its output.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/drbdd/blockdev/disk/disktest"
 	"example.org/classicha.git/drbdd/blockdev/fuse"
-	"example.org/classicha.git/drbdd/disk/disktest"
 )
 
 // CrashDisk is the crashing twin of package disktest in the memory of the test,

@@ -10,7 +10,7 @@ import (
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // Status asks the daemon about a resource, or all.

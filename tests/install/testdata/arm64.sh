@@ -4,7 +4,7 @@ set -eu
 dir=$1
 # shellcheck disable=SC2016 # The inner shell expands it.
 GOARCH=arm64 flock Makefile sh -ec 'make -s install DESTDIR="$0/root"; env -u GOARCH make -s build' "$dir"
-GOARCH=arm64 go test -c -o "$dir/root/sumfile.test" ./drbdd/internal/sumfile
+GOARCH=arm64 go test -c -o "$dir/root/sumfile.test" ./drbdd/metadata/sumfile
 cd "$dir"
 mkdir -p lists/partial debs/partial kernel
 : >status

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.org/classicha.git/drbdd/disk/disktest"
+	"example.org/classicha.git/drbdd/blockdev/disk/disktest"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 

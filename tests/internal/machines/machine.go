@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // Machine is a server that systemd boots in namespaces and a cgroup of its own. It shares the host's kernel.

@@ -16,7 +16,7 @@ import (
 	"os"
 	"time"
 
-	"example.org/classicha.git/internal/s3test"
+	"example.org/classicha.git/tests/kit/s3test"
 )
 
 // StoreHost is the name of the object store, which is on the management network like the witness host.

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // eraseScript removes the files of the machine in $1, except for its journal.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // Each stage notes its name. It fails if BROKEN names it, and interrupts the whole run if INTERRUPT does.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/kernel/talk"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // shareTag is the name by which a guest mounts the file system of this machine.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/docs"
-	"example.org/classicha.git/drbdd/flusher"
+	"example.org/classicha.git/drbdd/blockdev/flusher"
 	"example.org/classicha.git/internal/memlock"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/drbdd/blockdev/uring"
 )
 
 // calls are the child's side of the functions below, by name and with the number of their arguments.

@@ -3,7 +3,7 @@ package sumcache
 import (
 	"testing"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 	"example.org/classicha.git/drbdd/replica/internal/sched"
 )
 

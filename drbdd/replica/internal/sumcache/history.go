@@ -3,7 +3,7 @@ package sumcache
 import (
 	"math"
 
-	"example.org/classicha.git/drbdd/internal/chunksum"
+	"example.org/classicha.git/drbdd/metadata/chunksum"
 )
 
 // history is what is known about the chunks that have no checksum. It is kept only in memory.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // Core is a replica.Resource, or a test's wrapper around one.

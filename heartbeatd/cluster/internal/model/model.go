@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // Layout is the part of the configuration that names things. Nodes, groups and monitors are identified by their index

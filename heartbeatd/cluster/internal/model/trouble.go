@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/internal/redact"
 )
 

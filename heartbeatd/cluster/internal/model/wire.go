@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // SeqOf returns the sequence number of a message, or 0 if it has none.

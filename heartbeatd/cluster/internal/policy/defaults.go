@@ -3,10 +3,10 @@ package policy
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // Defaults is embedded by each policy, and supplies the methods that the policy does not need.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // Phase is this node's state in the resource protocol.

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/silence"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-	"example.org/classicha.git/heartbeatd/cluster/internal/silence"
-	"example.org/classicha.git/heartbeatd/internal/seal"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/heartbeatd/wire/seal"
 	"example.org/classicha.git/internal/redact"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/netaddr"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
 	"github.com/vishvananda/netlink"
 )
 

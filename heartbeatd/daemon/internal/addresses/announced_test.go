@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/netaddr"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 func TestCarrierOfAnnouncedAddresses(t *testing.T) {

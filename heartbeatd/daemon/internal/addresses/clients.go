@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/traffic"
+	"example.org/classicha.git/heartbeatd/network/traffic"
 )
 
 // WatchClients carries out cluster.WatchClients. Only the daemon's loop may call it.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/netaddr"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // ownPath is the node's own address, for the groups that have no virtual IP. The core treats both kinds of path alike.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/netaddr"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // virtualIPWatch finds the virtual IPs of all groups on this host, whichever node owns them. It runs no script.

@@ -14,9 +14,9 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
-	"example.org/classicha.git/heartbeatd/internal/announce"
-	targets "example.org/classicha.git/heartbeatd/internal/announce/backend"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/network/announce"
+	targets "example.org/classicha.git/heartbeatd/network/announce/backend"
+	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/internal/hlog"
 )
 

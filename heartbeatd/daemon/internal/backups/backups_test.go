@@ -13,8 +13,8 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
-	"example.org/classicha.git/heartbeatd/internal/backup"
-	"example.org/classicha.git/heartbeatd/internal/backup/job"
+	"example.org/classicha.git/heartbeatd/service/backup"
+	"example.org/classicha.git/heartbeatd/service/backup/job"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/writer"
 )

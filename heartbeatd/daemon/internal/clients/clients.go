@@ -7,14 +7,14 @@ import (
 	"os/exec"
 	"sync"
 
-	"example.org/classicha.git/heartbeatd/clientapi"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/clientapi"
 	"example.org/classicha.git/heartbeatd/daemon/dopd"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/outdate"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/hlog"
 )
 

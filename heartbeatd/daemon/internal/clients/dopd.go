@@ -5,11 +5,11 @@ import (
 	"path/filepath"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/outdate"
 	"example.org/classicha.git/heartbeatd/daemon/dopd"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/outdate"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // startDopd starts dopd if ha.cf asks for it.

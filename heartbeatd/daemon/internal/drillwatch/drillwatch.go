@@ -12,8 +12,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
-	"example.org/classicha.git/heartbeatd/internal/drill/stamp"
+	"example.org/classicha.git/heartbeatd/service/drillstate"
+	"example.org/classicha.git/heartbeatd/service/stamp"
 	"example.org/classicha.git/internal/pace"
 )
 

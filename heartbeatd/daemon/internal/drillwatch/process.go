@@ -9,7 +9,7 @@ import (
 	"os/exec"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
+	"example.org/classicha.git/heartbeatd/service/drillstate"
 	"example.org/classicha.git/internal/proc"
 )
 

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
-	"example.org/classicha.git/internal/sim/seeds"
-	"example.org/classicha.git/internal/sim/tracehash"
+	"example.org/classicha.git/heartbeatd/status/health"
+	"example.org/classicha.git/tests/kit/seeds"
+	"example.org/classicha.git/tests/kit/tracehash"
 )
 
 // operator edits the files in rounds, each of which begins and ends with a healthy cluster. These invariants are checked:

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/status/health"
 )
 
 const stopDB = "|stopped 10.0.0.1"

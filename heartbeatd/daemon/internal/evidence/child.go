@@ -12,10 +12,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/drill/stamp"
-	"example.org/classicha.git/heartbeatd/internal/fsdamage"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/heartbeatd/internal/syncflags"
+	"example.org/classicha.git/heartbeatd/node/syncflags"
+	"example.org/classicha.git/heartbeatd/service/fsdamage"
+	"example.org/classicha.git/heartbeatd/service/stamp"
+	"example.org/classicha.git/heartbeatd/status/proof"
 	"example.org/classicha.git/internal/mounts"
 )
 

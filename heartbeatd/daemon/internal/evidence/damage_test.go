@@ -5,11 +5,11 @@ import (
 	"os/exec"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/fsdamage"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/internal/sickfs"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/service/fsdamage"
+	"example.org/classicha.git/heartbeatd/status/proof"
+	"example.org/classicha.git/tests/kit/sickfs"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 // mounted returns a Host for an empty mount point, and a function that runs a script with that in $0 and an image in $1.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 
-	"example.org/classicha.git/heartbeatd/internal/agents/hbservice"
-	"example.org/classicha.git/heartbeatd/internal/services"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/catalog/services"
+	"example.org/classicha.git/heartbeatd/service/hbservice"
+	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
 // This file asks the observer for the versions of a group's databases.

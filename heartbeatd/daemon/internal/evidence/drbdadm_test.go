@@ -3,8 +3,8 @@ package evidence
 import (
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
 func TestStandbyNeedsAWorkingDrbdadm(t *testing.T) {

@@ -6,11 +6,11 @@ import (
 	"os/exec"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/heartbeatd/internal/tickle"
-	"example.org/classicha.git/heartbeatd/internal/writes"
-	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/heartbeatd/resource/systemd"
+	"example.org/classicha.git/heartbeatd/network/tickle"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/node/resource/systemd"
+	"example.org/classicha.git/heartbeatd/node/writes"
+	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
 // Units finds the systemd units of resources. *resource.Runner implements it.

@@ -9,15 +9,15 @@ import (
 	"sync"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/needs"
-	"example.org/classicha.git/heartbeatd/internal/services"
-	"example.org/classicha.git/heartbeatd/internal/sockets"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/heartbeatd/internal/syncflags"
-	"example.org/classicha.git/internal/sickfs"
-	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/heartbeatd/network/sockets"
+	"example.org/classicha.git/heartbeatd/node/syncflags"
+	"example.org/classicha.git/heartbeatd/status/proof"
+	"example.org/classicha.git/tests/kit/sickfs"
+	"example.org/classicha.git/tests/kit/testkit"
 )
 
 func must(t *testing.T, err error) {

@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/nic"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/heartbeatd/internal/tickle"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/network/nic"
+	"example.org/classicha.git/heartbeatd/network/tickle"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
 // ownAddress returns this node's permanent address for the clients of a group, with the network in which a peer's must be.

@@ -10,12 +10,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/recovery"
-	"example.org/classicha.git/heartbeatd/internal/services"
-	"example.org/classicha.git/heartbeatd/internal/sockets"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/catalog/services"
+	"example.org/classicha.git/heartbeatd/network/sockets"
+	"example.org/classicha.git/heartbeatd/node/recovery"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/status/proof"
 	"example.org/classicha.git/internal/proc"
 )
 

@@ -13,10 +13,10 @@ import (
 	"syscall"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/agents/hbservice"
-	"example.org/classicha.git/heartbeatd/internal/audit"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/heartbeatd/internal/writes"
+	"example.org/classicha.git/heartbeatd/node/writes"
+	"example.org/classicha.git/heartbeatd/service/audit"
+	"example.org/classicha.git/heartbeatd/service/hbservice"
+	"example.org/classicha.git/heartbeatd/status/proof"
 	"example.org/classicha.git/internal/proc"
 )
 

@@ -14,11 +14,11 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/audit"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/needs"
-	"example.org/classicha.git/heartbeatd/internal/services"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/service/audit"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/proc"
 )

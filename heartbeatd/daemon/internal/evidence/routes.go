@@ -6,7 +6,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
 // Only a default route leads to these addresses, which no host has. They are looked up, and nothing is sent.

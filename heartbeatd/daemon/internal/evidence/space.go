@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
-	"example.org/classicha.git/heartbeatd/internal/syncflags"
+	"example.org/classicha.git/heartbeatd/node/syncflags"
+	"example.org/classicha.git/heartbeatd/status/proof"
 	"example.org/classicha.git/internal/proc"
 )
 

@@ -11,8 +11,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
-	"example.org/classicha.git/heartbeatd/fencer"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/fencing/fencer"
+	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/internal/hlog"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/watchdog"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/fencing/watchdog"
 )
 
 func (w *Watchdog) drillFile() string { return filepath.Join(w.StateDir, "hb_watchdog_drills") }

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/manifest"
-	"example.org/classicha.git/heartbeatd/internal/samefiles"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/service/samefiles"
+	"example.org/classicha.git/heartbeatd/wire/manifest"
+	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/pace"
 )
 

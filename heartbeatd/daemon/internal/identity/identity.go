@@ -11,7 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
-	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/hlog"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/daemon/rt"
+	"example.org/classicha.git/heartbeatd/node/rt"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/writer"

@@ -11,10 +11,10 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
-	"example.org/classicha.git/heartbeatd/internal/tickle"
-	"example.org/classicha.git/heartbeatd/media"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/network/media"
+	"example.org/classicha.git/heartbeatd/network/tickle"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 const connectionsType = "NS_hbd_connections"

@@ -3,8 +3,8 @@ package links
 import (
 	"crypto/rand"
 
-	"example.org/classicha.git/heartbeatd/internal/seal"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/heartbeatd/wire/seal"
 )
 
 // SetKeys replaces the encryption keys. Any goroutine may call it.

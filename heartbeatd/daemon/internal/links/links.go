@@ -16,12 +16,12 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/mediaspec"
-	"example.org/classicha.git/heartbeatd/internal/seal"
-	"example.org/classicha.git/heartbeatd/internal/tickle"
-	"example.org/classicha.git/heartbeatd/media"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/network/media"
+	"example.org/classicha.git/heartbeatd/network/tickle"
+	"example.org/classicha.git/heartbeatd/node/mediaspec"
+	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/heartbeatd/wire/seal"
 	"example.org/classicha.git/internal/hlog"
 )
 

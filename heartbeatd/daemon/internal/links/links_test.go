@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/seal"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/heartbeatd/wire/seal"
 )
 
 func TestHasNetwork(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 )
 
 // At a boot, the daemon may start before the network is up: systemd's network-online.target gives up after two minutes,

@@ -11,7 +11,7 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/drbd"
+	"example.org/classicha.git/heartbeatd/node/drbd"
 )
 
 // Watch adds the hints to a drbd.Watch. No hint blocks its caller.

@@ -14,15 +14,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/drbd"
-	"example.org/classicha.git/heartbeatd/monitor"
-	"example.org/classicha.git/heartbeatd/probe"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/drbd"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/service/probe"
 	"example.org/classicha.git/internal/hlog"
 )
 

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
-	"example.org/classicha.git/heartbeatd/internal/drbd"
-	"example.org/classicha.git/heartbeatd/monitor"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/drbd"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 func TestDaemonSeesVirtualIPsWithoutAScript(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/nic"
+	"example.org/classicha.git/heartbeatd/network/nic"
 	"example.org/classicha.git/internal/pace"
 )
 

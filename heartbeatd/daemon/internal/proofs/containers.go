@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/agents/compose"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/service/compose"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/wording"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // longestJob is how long a whole job may run before it counts as hung, even if none of its scripts does.

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
-	"example.org/classicha.git/heartbeatd/internal/freezer"
-	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/heartbeatd/resource/addrscript"
+	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/heartbeatd/node/freezer"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/node/resource/addrscript"
 	"example.org/classicha.git/internal/wording"
 )
 

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 func TestStringFields(t *testing.T) {

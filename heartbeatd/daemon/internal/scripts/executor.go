@@ -9,14 +9,14 @@ import (
 	"slices"
 	"sync"
 
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/daemon/internal/synhold"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/internal/services"
-	"example.org/classicha.git/heartbeatd/netaddr"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/internal/proc"
 )
 

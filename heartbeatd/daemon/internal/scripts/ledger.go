@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/internal/reload"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/daemon/reload"
+	"example.org/classicha.git/heartbeatd/node/state"
 )
 
 // A daemon that is killed leaves its resources running. The next one must know of them, or it would let another node

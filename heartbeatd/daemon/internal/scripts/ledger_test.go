@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/node/state"
 )
 
 // The start script of a killed daemon can still be running. If the next daemon forgot the group, the peer would start it too.

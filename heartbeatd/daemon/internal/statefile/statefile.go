@@ -11,7 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
-	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/durable"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/writer"

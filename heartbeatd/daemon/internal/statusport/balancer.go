@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
-	"example.org/classicha.git/heartbeatd/internal/icmpecho"
-	"example.org/classicha.git/heartbeatd/internal/tickle"
-	"example.org/classicha.git/heartbeatd/netaddr"
+	"example.org/classicha.git/heartbeatd/network/icmpecho"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	"example.org/classicha.git/heartbeatd/network/tickle"
 	"example.org/classicha.git/internal/pace"
 )
 

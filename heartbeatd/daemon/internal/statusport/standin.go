@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/heartbeatd/metrics"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/status/metrics"
+	"example.org/classicha.git/heartbeatd/status/overview"
 	"example.org/classicha.git/internal/metrics/page"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/proc"

@@ -19,9 +19,9 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/heartbeatd/netaddr"
-	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/network/netaddr"
+	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/status/overview"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/metrics/page"
 )

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/heartbeatd/internal/status/overview/page"
+	"example.org/classicha.git/heartbeatd/status/overview"
+	"example.org/classicha.git/heartbeatd/status/overview/page"
 	"example.org/classicha.git/internal/pace"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
-	"example.org/classicha.git/heartbeatd/metrics"
+	"example.org/classicha.git/heartbeatd/status/health"
+	"example.org/classicha.git/heartbeatd/status/metrics"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/wording"
 )

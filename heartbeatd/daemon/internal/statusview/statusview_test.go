@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/status/health"
 )
 
 func TestStatusOfAHungLoopIsNotOK(t *testing.T) {

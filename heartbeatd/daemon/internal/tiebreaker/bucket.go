@@ -5,11 +5,11 @@ import (
 	"path/filepath"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/bucket"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/fencing/bucket"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/internal/writer"
 )
 

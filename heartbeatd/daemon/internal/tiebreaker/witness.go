@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/resolve"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/network/resolve"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 const thirdParty = "the witness"

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // standby is a switchover in three phases (heartbeat-wire 13.6). The releasing node sends "me", and the taker answers "other".

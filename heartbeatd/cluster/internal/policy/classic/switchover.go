@@ -3,11 +3,11 @@ package classic
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // mayGive reports whether a switchover to the peer can begin now.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
+	"example.org/classicha.git/heartbeatd/cluster/notstarted"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // This file starts the resources that a running group lacks: those that an edit has added, and those that a peer still

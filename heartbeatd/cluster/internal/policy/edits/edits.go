@@ -8,8 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
-	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/holdings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/stray"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
@@ -21,8 +22,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
-	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
 )
 
 // Applier brings the running groups in line with the configuration.

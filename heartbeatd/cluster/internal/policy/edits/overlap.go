@@ -3,11 +3,11 @@ package edits
 import (
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/holdings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
 )
 
 // OwnHoldings returns this node's claims for package holdings, which gives each resource one owner during an edit.

@@ -5,11 +5,12 @@ package fitness
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
-	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
-	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
-	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/failedops"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
@@ -17,7 +18,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
-	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 )
 
 // Outlet is what this package can request of the node.

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file claims, grants and releases groups under per-group failover.

@@ -4,13 +4,13 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
-	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // ReleaseStale releases a group that this node has got before it knew of its stale copy, or while the peer was down.

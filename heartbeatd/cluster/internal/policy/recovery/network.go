@@ -1,10 +1,10 @@
 package recovery
 
 import (
-	"example.org/classicha.git/heartbeatd/cluster/internal/apiclient"
-	"example.org/classicha.git/heartbeatd/cluster/internal/ipfail"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/apiclient"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/ipfail"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // CarrierTimers moves a group whose monitored virtual IP has lost carrier.

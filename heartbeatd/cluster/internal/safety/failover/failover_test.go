@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/coretest"
-	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/fencing"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 type rig = *coretest.Rig

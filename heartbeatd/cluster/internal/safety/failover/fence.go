@@ -3,13 +3,13 @@ package failover
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/fencing"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 func (f *Controller) NextFenceStep() time.Time {

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // CheckOff returns the evidence against an operator's claim that a node is powered off, or nil if there is none.

@@ -5,13 +5,13 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/fencing"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file collects the evidence by which package arbiter keeps two nodes from fencing each other at the same moment.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // fieldFencing lists the nodes that the sender of a status is fencing. It is absent when there are none.

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/coretest"
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
-	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/notstarted"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // Each change happens while the start is queued.

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
+	"example.org/classicha.git/heartbeatd/cluster/notstarted"
 
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Reason is the value of cluster.NotStartedView.Reason. Package notstarted lists the values.

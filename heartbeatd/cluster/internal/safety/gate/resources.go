@@ -3,11 +3,11 @@ package gate
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
+	"example.org/classicha.git/heartbeatd/cluster/notstarted"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/holdings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
-	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
 )
 
 // Divide splits the resources of group g that do not run at the first one that must not start now.

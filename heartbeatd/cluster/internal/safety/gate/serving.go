@@ -3,7 +3,7 @@ package gate
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/status/notstarted"
+	"example.org/classicha.git/heartbeatd/cluster/notstarted"
 )
 
 // IsOurs reports that no other node has the group or is about to get it.

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // Pause is the state of no_quorum_pause. A pause occupies the job queue from PauseGroups to GroupsResumed, so that no monitor,

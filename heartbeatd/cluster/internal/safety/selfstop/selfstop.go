@@ -24,7 +24,10 @@ package selfstop
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/witnessclient"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
@@ -33,10 +36,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
-	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
-	"example.org/classicha.git/heartbeatd/cluster/internal/witnessclient"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // Outlet is what this package can request of the node.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
 )
 
 // AddedGroup is a group that the last reload has added to haresources, or assigned to this node.

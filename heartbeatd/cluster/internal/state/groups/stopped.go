@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file implements "stopped GROUP" of haext.cf. The policies go on placing such a group, so it keeps its owner, but no

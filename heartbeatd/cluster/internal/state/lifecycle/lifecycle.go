@@ -12,10 +12,10 @@
 package lifecycle
 
 import (
-	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/maintenance"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // State is where this node is in its life cycle.

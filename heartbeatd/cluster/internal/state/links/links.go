@@ -5,15 +5,15 @@ import (
 	"net/netip"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
-	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
-	"example.org/classicha.git/heartbeatd/cluster/internal/ipfail"
-	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/ipfail"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/linkhealth"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // Outlet is what this package can request of the node.

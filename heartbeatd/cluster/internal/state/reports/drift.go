@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
-	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/holdings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/cluster/plan"
 )
 
 // This file compares what must be equal on all nodes: haresources, haext.cf, and the nodes, auto_failback and timings of ha.cf.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 )

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
-	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/fencing"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/linkhealth"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // FenceTarget is what this node knows about the fencing of one node, and by it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/maintenance"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 )

@@ -18,16 +18,16 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
-	"example.org/classicha.git/heartbeatd/cluster/internal/fencing"
-	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/fencing"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/linkhealth"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
-	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // Roster has the nodes of the cluster.

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/maintenance"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 )
 
 // Start begins the heartbeats, with a raised deadtime until EndStartup.

@@ -4,14 +4,14 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
-	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // claimTimeout is how long a Primary waits for a live peer to bar itself before it requests the witness's vote instead.

@@ -3,11 +3,11 @@ package storage
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // CopyObstacle returns why a mirror of group g cannot be promoted without the peer, or "" if it can or the peer is there.

@@ -1,9 +1,9 @@
 package storage
 
 import (
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/statecount"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/internal/statecount"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file handles a node whose state directory went back in time. Its vote and its records of current copies may have

@@ -7,9 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
-	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/statecount"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/witnessclient"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
@@ -18,9 +21,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
-	"example.org/classicha.git/heartbeatd/cluster/internal/statecount"
-	"example.org/classicha.git/heartbeatd/cluster/internal/witnessclient"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // Policy is what this package needs of policy.Policy, which documents the methods.

@@ -2,7 +2,7 @@ package votes
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file implements "no_quorum freeze" for two nodes without a witness. They have no quorum to count: each keeps what

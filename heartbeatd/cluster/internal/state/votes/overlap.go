@@ -3,13 +3,13 @@ package votes
 import (
 	"slices"
 
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file handles a node that still runs groups after its peer has won the vote and started them (arbiter.Overlap).

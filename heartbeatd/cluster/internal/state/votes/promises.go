@@ -3,10 +3,10 @@ package votes
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // Promise is what a node has announced that it does when it loses quorum. Its peers persist it. Otherwise a peer that starts

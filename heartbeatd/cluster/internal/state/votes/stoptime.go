@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // stopExtension gives a reload model.ReloadMargin more stop time, because no heartbeat is confirmed between the two incarnations.

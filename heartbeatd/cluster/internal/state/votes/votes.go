@@ -11,9 +11,13 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
-	"example.org/classicha.git/heartbeatd/cluster/internal/eventlog"
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/statecount"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/witnessclient"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
@@ -21,12 +25,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/internal/statecount"
-	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
-	"example.org/classicha.git/heartbeatd/cluster/internal/witnessclient"
-	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // Policy is what this package needs of policy.Policy, which documents the methods.

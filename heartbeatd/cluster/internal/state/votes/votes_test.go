@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/coretest"
-	"example.org/classicha.git/heartbeatd/cluster/internal/member"
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 type rig = *coretest.Rig

@@ -1,0 +1,48 @@
+package storage
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/config"
+)
+
+// Needs returns what the units of the first node need from every node. It leaves out what the cluster provides.
+func (j *Job) Needs(first []ServiceFacts) (list []needs.Need) {
+	provided := slices.Concat(j.Provided, j.MountPoints(), []string{config.HADir}, needs.Volatile)
+	for _, service := range first {
+		for _, need := range service.Needs {
+			if !needs.Within(need.Name, provided...) && !slices.Contains(list, need) {
+				list = append(list, need)
+			}
+		}
+	}
+	return list
+}
+
+// needs refuses a node on which a unit could not start. What the first node lacks too is reported only for that node.
+func (p *preflight) needs(n int) {
+	for _, need := range p.Facts[n].Lacks {
+		if n == 0 && need.MayBeAbsent() || n > 0 && slices.Contains(p.Facts[0].Lacks, need) {
+			continue
+		}
+		what, remedy := string(need.Kind)+" "+need.Name, `install it there, or list it under "same" in haext.cf so that it is copied`
+		switch need.Kind {
+		case needs.Program:
+			what += " or its interpreter"
+		case needs.Argument:
+			what = "file " + need.Name
+		case needs.User, needs.Group:
+			if slices.ContainsFunc(p.Facts[0].Data.Owners, func(o Owner) bool { return o.Kind == string(need.Kind) && o.Name == need.Name }) && n > 0 {
+				continue // ownerConflicts names it with its ID.
+			}
+			remedy = "create it there with " + string(need.Kind) + "add"
+		case needs.Directory:
+			remedy = "create it there"
+		case needs.File:
+		}
+		p.refuse(n, fmt.Sprintf("%s cannot start, because the %s is missing", strings.TrimSuffix(need.Unit, ".service"), what), remedy)
+	}
+}

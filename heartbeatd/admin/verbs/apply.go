@@ -1,0 +1,116 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/admin/change"
+	"example.org/classicha.git/heartbeatd/admin/files"
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/status/health"
+	"example.org/classicha.git/heartbeatd/status/overview"
+	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/pace"
+)
+
+var applyVerb = verb{
+	Name: "apply", Summary: "bring edited files into effect on all nodes", SkipsFenced: true,
+	Details: `Edit ha.cf, haresources, haext.cf or authkeys in /etc/ha.d, drbd.conf or a file that it includes, drbdd.cf, or a file of a service on one node,
+and then run this verb. It checks the files on all nodes, and shows the differences and their effect.
+It then copies the files, tests changed fence devices, restarts drbdd if it needs that, adjusts the mirrors, and reloads heartbeat, the standby first.
+It restarts a group whose service listens on a virtual IP that was replaced; if the verb is interrupted between the reload and that restart, the status is CRITICAL
+until the unit hb-resume.service has finished the change. It also updates a node that has missed a change.
+In maintenance mode it refuses an edit of haresources, which it could not verify. --force overrides that unless a service would have to be restarted.
+
+Some lines may differ between the nodes: links, watchdog, metrics, logformat, group, announce, all settings of drbdd.cf,
+and stonith_host if each node has only the devices for its peer. An edit of such a line is copied only if the nodes had the same line before,
+and if it names no device, listening address or certificate of one node. Otherwise, edit it on each node.
+
+If a step or a service fails, or if a new problem lasts (15 s if it is critical, 45 s otherwise), the previous files are restored.
+The rejected ones are kept in /var/lib/heartbeat/changes.
+
+The files of the services are the resource scripts, the units, and the paths under "same" in haext.cf.
+They are copied from the node on which you run the verb, which refuses if a peer has a later change. A service reads them at its next start or reload.
+PostgreSQL on Debian, MariaDB, nginx, Apache, HAProxy, Dovecot and Samba test them first, on the node where they run.
+With -n that test cannot write, so it may miss a log or a cache that nginx cannot create.
+With automatic drills, the standby then starts each group in a sandbox. If that has worked before and now fails twice, other than by a timeout, the previous files are restored.
+
+A rollback and "hb undo" take the previous version of such a file from the peer. If all nodes have the edit, or there is only one node,
+they use the copy that hb made after its last change. That excludes packaged programs and units, an edit that is older than a day, and files of more than 8 MiB in total.
+A change of the cluster's own files does not include such an edit, unless it replaces a virtual IP.`,
+	Options: getopt.Table{
+		{Name: "overwrite", Help: "if a file was changed on several nodes, use the\nversion of the node on which you run the verb"},
+		{Name: "force", Help: "keep the files even if they cause a new warning,\nand do not test the files of the services"},
+		{Name: "resume", Help: "only finish a change that was interrupted"},
+	},
+	Run: func(ctx context.Context, c *call) error {
+		if c.has("resume") {
+			return c.conclude(ctx, change.Resume(ctx, c.Session))
+		}
+		err := change.Edits(ctx, c.Session, c.has("overwrite"), c.has("force"))
+		if err == nil && !c.Preview {
+			c.warnOfStopTime(ctx)
+		}
+		return c.conclude(ctx, err)
+	},
+}
+
+var undoVerb = verb{
+	Name: "undo", Summary: "go back to the previous files", SkipsFenced: true,
+	Details: `This verb discards the edits that are not applied yet. If there are none, it takes back the last change,
+including the files of services that it has copied. Each further call goes back one more change. The replaced files are kept.
+
+It refuses to take back a verb that has done more than edit files, such as "hb add", and names the verb that does.`,
+	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, change.Undo(ctx, c.Session)) },
+}
+
+// conclude prints the status after a verb has succeeded. It returns err.
+func (c *call) conclude(ctx context.Context, err error) error {
+	if err != nil || c.Preview {
+		return err
+	}
+	v, err := c.status(ctx)
+	for try := 0; try < 10 && err == nil && v.Health.Severity != health.OK && pace.Sleep(ctx, 300*time.Millisecond); try++ {
+		v, err = c.status(ctx) // The peer's report may be on its way.
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err == nil {
+		c.Printf("Done. %s", brief(overview.Of(v)))
+	} else {
+		c.Printf("Done. heartbeat is not running, and reads the files when it starts.")
+	}
+	return nil
+}
+
+func brief(s overview.Status) string {
+	if len(s.Problems) == 0 {
+		return s.Severity + ": " + s.Headline
+	}
+	return s.Severity + ": " + s.Headline + ": " + s.Problems[0].Text + ` (see "hb status")`
+}
+
+// status returns the view of the first node on which heartbeat answers.
+func (c *call) status(ctx context.Context) (v cluster.View, first error) {
+	for _, node := range c.Reached() {
+		v, err := c.View(ctx, node)
+		if err == nil {
+			return v, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return v, first
+}
+
+// configuration returns the files in effect, and what they say.
+func (c *call) configuration(ctx context.Context) (files.Set, *config.Config, error) {
+	files, err := change.Current(ctx, c.Session)
+	if err != nil {
+		return nil, nil, err
+	}
+	conf, err := files.Config(c.Env())
+	return files, conf, err
+}

@@ -1,9 +1,0 @@
-package sysenv_test
-
-import (
-	"testing"
-
-	"example.org/classicha.git/heartbeatd/netaddr/nstest"
-)
-
-func TestMain(m *testing.M) { nstest.Alone(m) }

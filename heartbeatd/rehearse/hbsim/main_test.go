@@ -1,9 +1,0 @@
-package hbsim
-
-import (
-	"testing"
-
-	"example.org/classicha.git/heartbeatd/netaddr/nstest"
-)
-
-func TestMain(m *testing.M) { nstest.Alone(m) }

@@ -1,0 +1,146 @@
+package audit
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/catalog/services"
+	"example.org/classicha.git/heartbeatd/cluster/monitor"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/node/resource/systemd"
+)
+
+// gapLevel is the level of a missing safeguard. It is only advice for a group without a mirror, and for a cluster that
+// uses no monitors, such as one that still has the files of Heartbeat 3.0.6.
+func (a *audit) gapLevel(s service) config.Level {
+	if len(a.conf.Monitors) > 0 && slices.ContainsFunc(a.mirrors, func(m mirror) bool { return m.by.group == s.group }) {
+		return config.Warn
+	}
+	return config.Info
+}
+
+// checkSafeguards reports what a setup gives a service, and this one lacks.
+func (a *audit) checkSafeguards(s service) {
+	if a.conf.Ext == nil || s.custom || s.stock != nil && s.stock.StatusIsEnough {
+		return
+	}
+	if s.stock == nil {
+		a.checkUnknown(s)
+		a.checkGuard(s)
+		return
+	}
+	level := a.gapLevel(s)
+	if !a.hasCheck(s) {
+		name := a.conf.Resources.NameOf(s.group, s.index)
+		a.add(level, s.Pos, fmt.Sprintf(`add "monitor %s" and "monitor %[1]s %s" to haext.cf`, name, cmp.Or(a.monitor(s), "CHECK")),
+			"%s has no health check that connects to it, so it counts as healthy while it hangs", s.Raw)
+	}
+	paths := slices.DeleteFunc(a.configPaths(s), func(p string) bool { return a.isListed(p) || a.resolve(p).on != nil })
+	if missing := strings.Join(paths, " "); missing != "" {
+		a.add(level, s.Pos, addLine(config.SameLine(paths...)), "the configuration of %s on %s is neither copied to the other nodes nor compared: %s", s.Raw, a.Name, missing)
+	}
+	a.checkGuard(s)
+	for _, word := range a.with(s) {
+		if unit := word + ".service"; a.loaded(unit)["ActiveState"] == "active" && !slices.Contains(a.managedUnits(), unit) {
+			a.add(level, s.Pos, "list "+word+" before "+s.Raw+", or run systemctl disable --now "+unit,
+				"%s uses the data of %s, but runs on %s outside the cluster", unit, s.Raw, a.Name)
+		}
+	}
+}
+
+// checkUnknown names what is missing for a service that is not in the table. checkData reports on its data.
+func (a *audit) checkUnknown(s service) {
+	if !strings.HasSuffix(systemd.UnitName(s.Script, s.Args), ".service") || !slices.ContainsFunc(a.filesystems, func(f *filesystem) bool { return f.group == s.group }) {
+		return
+	}
+	if !a.hasCheck(s) {
+		a.add(a.gapLevel(s), s.Pos, `add "monitor `+a.conf.Resources.NameOf(s.group, s.index)+` CHECK" to haext.cf; see MONITORS in haext.cf(5)`,
+			"no health check is known for %s, so it counts as healthy while it hangs", s.Raw)
+	}
+	var known []string
+	for _, other := range a.services() {
+		if other.stock != nil {
+			known = slices.Concat(known, other.stock.Config, other.stock.MoreConfig)
+		}
+	}
+	// This is no warning, because the service may have no configuration, or keep it on the mirror.
+	if !slices.ContainsFunc(a.conf.Ext.Same, func(w config.Word) bool { return !slices.Contains(known, w.Text) }) {
+		a.add(config.Info, s.Pos, `add "same PATH..." to haext.cf, unless they are on the mirror`, "the configuration files of %s are unknown, so they are neither copied nor compared", s.Raw)
+	}
+}
+
+// hasCheck reports whether a monitor would notice that the service hangs. A PID or an open port does not show that.
+func (a *audit) hasCheck(s service) bool {
+	return slices.ContainsFunc(a.conf.Monitors, func(m config.Monitor) bool {
+		return m.Group == s.group && m.Resource == s.index && (m.Check.Kind == monitor.HTTP || m.Check.Kind == monitor.Program)
+	})
+}
+
+// isListed reports whether the operator has decided about a path: same names it or a part of it, or per_node names it.
+func (a *audit) isListed(name string) bool {
+	if a.conf.Ext == nil {
+		return false
+	}
+	for _, w := range slices.Concat(a.conf.Ext.Same, a.conf.Ext.PerNode) {
+		for dir := path.Clean(name); dir != "/"; dir = path.Dir(dir) {
+			if ok, _ := path.Match(w.Text, dir); ok {
+				return true
+			}
+		}
+	}
+	return slices.ContainsFunc(a.conf.Ext.Same, func(w config.Word) bool { return within(w.Text, name) })
+}
+
+var guardLine = regexp.MustCompile(`(?m)^\s*(?:Condition|Assert)PathIsMountPoint *= *(/.*?)\s*$`)
+
+// guards returns the mount points without which a unit does not start.
+func (a *audit) guards(u Unit) (dirs []string) {
+	for _, file := range u.list("FragmentPath", "DropInPaths") {
+		text, _ := a.read(file)
+		for _, m := range guardLine.FindAllStringSubmatch(text, -1) {
+			dirs = append(dirs, m[1])
+		}
+	}
+	return dirs
+}
+
+// checkGuard checks that a package upgrade or an operator cannot start a service on the standby's own disk.
+func (a *audit) checkGuard(s service) {
+	onMirror := func(dir string) bool {
+		on := a.resolve(dir).on
+		return on != nil && on.group == s.group && on.moves()
+	}
+	if !a.InUse || s.unit == nil || slices.ContainsFunc(a.guards(s.unit), onMirror) {
+		return
+	}
+	dir := a.presumedDataDir(s)
+	list, _ := a.locations(s)
+	if i := slices.IndexFunc(list, func(l location) bool { return !l.served && onMirror(l.dir) }); i >= 0 && s.stock != nil {
+		dir = a.resolve(list[i].dir).needs[0].dir
+	}
+	if dir != "" {
+		a.add(a.gapLevel(s), s.Pos,
+			fmt.Sprintf(`run "hb apply", or write the lines "[Unit]" and "ConditionPathIsMountPoint=%s" to /etc/systemd/system/%s.d/%s on all nodes, and run systemctl daemon-reload`, dir, s.unit["Id"], services.GuardName),
+			"%s has no mount guard on %s: a package upgrade or an operator can start it on stale data while %s is not mounted", s.unit["Id"], a.Name, dir)
+	}
+}
+
+// presumedDataDir returns the mirror that is mounted before a service which is not in the table, or "". hb apply guards
+// such a service too, unless it must be able to run without that group.
+func (a *audit) presumedDataDir(s service) string {
+	elsewhere := func(o entry) bool { return o.Raw == s.Raw && o.group != s.group }
+	if s.stock != nil || slices.Contains(a.conf.RunsEverywhere, s.Raw) || slices.ContainsFunc(a.entries(), elsewhere) {
+		return ""
+	}
+	for _, f := range a.filesystems {
+		if f.group == s.group && f.index < s.index && catalog.IsDRBDDevice(f.device) {
+			return f.dir
+		}
+	}
+	return ""
+}

@@ -1,0 +1,171 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/notstarted"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
+	"example.org/classicha.git/heartbeatd/status/health"
+	"example.org/classicha.git/heartbeatd/status/proof"
+)
+
+// Group says whether a resource group serves its clients, and where.
+type Group struct {
+	Part
+	Nodes      []string `json:"nodes"` // The group runs on these nodes.
+	VirtualIPs []string `json:"virtual_ips,omitempty"`
+	Note       string   `json:"note,omitempty"`
+	Proofs     []Proof  `json:"proofs,omitempty"`
+}
+
+// Where returns a text such as "up on serv-a".
+func (g Group) Where() string {
+	switch {
+	case g.State == stateStopped:
+		return "stopped on purpose"
+	case len(g.Nodes) == 0:
+		return g.State
+	}
+	return g.State + " on " + strings.Join(g.Nodes, " and ")
+}
+
+const (
+	stateDown      = "down"
+	stateFailing   = "failing"
+	stateSuspended = "suspended"
+	stateTwice     = "running twice"
+	stateUnreached = "unreachable"
+	stateUnknown   = "unknown"
+	stateStopping  = "stopping"
+	stateStarting  = "starting"
+	stateUp        = "up"
+	stateStopped   = "stopped"
+
+	stateRecovering = "recovering"
+)
+
+// states lists the states of a group, the most alarming first.
+var states = []string{stateTwice, stateDown, stateFailing, stateSuspended, stateRecovering, stateUnreached, stateUnknown, stateStopping, stateStarting, stateUp, stateStopped}
+
+var stateSeverities = map[string]string{
+	stateTwice: health.Critical, stateDown: health.Critical, stateFailing: health.Critical, stateSuspended: health.Critical,
+	stateRecovering: health.Warning, stateUnreached: health.Warning, stateUnknown: health.Warning, stateStopping: health.Busy, stateStarting: health.Busy, stateUp: health.OK,
+}
+
+func (f *facts) groups() []Group {
+	list := make([]Group, len(f.Groups))
+	for i, g := range f.Groups {
+		state, note := f.groupState(g)
+		list[i] = Group{Part: Part{g.Label(), state, stateSeverities[state]}, Nodes: []string{}, VirtualIPs: virtualIPs(g), Note: note, Proofs: proofsOf(g)}
+		if g.Owner != "" && !oneOf(g.State, "stopped", "failed") {
+			list[i].Nodes = append([]string{g.Owner}, g.AlsoOn...)
+		}
+	}
+	return list
+}
+
+func virtualIPs(g cluster.GroupView) (list []string) {
+	for _, word := range g.Resources {
+		if ip := catalog.DescribeWord(word).VIP.IP; ip.IsValid() {
+			list = append(list, ip.String())
+		}
+	}
+	return list
+}
+
+func (f *facts) groupState(g cluster.GroupView) (state, note string) {
+	why := notStarted(g)
+	switch {
+	case health.StoppedOnPurpose(g):
+		return stateStopped, "hb start " + word(g.Label())
+	case g.State == "running":
+		return f.runningState(g)
+	case g.State == stateStarting, g.State == stateStopping:
+		return g.State, ""
+	case g.State == "stuck":
+		return stateFailing, "its stop failed"
+	case f.isolated():
+		return stateUnknown, cmp.Or(f.partner(), "another node") + " may run it"
+	case g.State == "failed":
+		return stateDown, "its start failed"
+	case f.has("group_unknown", g.Key):
+		return stateUnknown, f.partner() + " may run it"
+	case oneOf(why.Reason, notstarted.ConnectedDRBD, notstarted.UnmanagedPeer, notstarted.WaitForPeer):
+		return stateUnknown, why.Peer + " may run it"
+	case oneOf(why.Reason, notstarted.Fencing, notstarted.FailedFence, notstarted.LostPeer):
+		return stateDown, "unless " + why.Peer + " still runs it"
+	case len(f.awaitedNodes()) > 0:
+		return stateDown, "unless " + strings.Join(f.awaitedNodes(), " or ") + " runs it"
+	case f.has("group_moving", g.Key):
+		return stateStarting, ""
+	}
+	return stateDown, ""
+}
+
+func notStarted(g cluster.GroupView) cluster.NotStartedView {
+	if g.NotStarted == nil {
+		return cluster.NotStartedView{}
+	}
+	return *g.NotStarted
+}
+
+// runningState judges a group that has been started. It is up only if nothing is known to keep it from working.
+func (f *facts) runningState(g cluster.GroupView) (state, note string) {
+	outage := first(f.problems, func(p cluster.Problem) bool { return p.Severity == health.Critical && f.interrupts(p, g) })
+	switch {
+	case outage.Kind == cluster.KindGroupTwice:
+		return stateTwice, ""
+	case oneOf(outage.Kind, cluster.KindMirrorSuspended, "groups_paused"):
+		return stateSuspended, ""
+	case f.Recovering(g) && oneOf(outage.Kind, "", "group_slow"):
+		return stateRecovering, ""
+	case outage.Kind != "", g.Check == cluster.CheckFailed:
+		return stateFailing, ""
+	case f.node(g.Owner).Status == "dead", f.has("heartbeat_late", g.Owner):
+		return stateUnknown, g.Owner + " is silent"
+	case g.Check == cluster.CheckPending, slices.ContainsFunc(f.problems, func(p cluster.Problem) bool { return p.Kind == "announce_pending" && f.announces(g, p) }):
+		return stateStarting, ""
+	case g.Check == cluster.CheckRetrying:
+		return stateUnknown, "its last check failed"
+	case f.has(proof.KindNotListening, g.Key), f.has(proof.KindNotAccepting, g.Key):
+		return stateUnreached, ""
+	case f.has(proof.KindUnreachable, g.Key):
+		return stateUp, "the standby cannot reach it"
+	case g.Assumed && g.Disabled:
+		return stateUnknown, "its stop is not confirmed"
+	case g.Assumed:
+		return stateUp, "not confirmed"
+	case g.Check == cluster.CheckUnknown && f.node(g.Owner).Maintenance != nil:
+		return stateUnknown, "not checked in maintenance"
+	case g.Check == cluster.CheckUnknown:
+		return stateUnknown, "its check has no result"
+	case g.Failback != nil:
+		return stateUp, "will fail back to " + g.Failback.To
+	case g.Check == cluster.CheckNone:
+		return stateUp, "not monitored"
+	}
+	return stateUp, ""
+}
+
+// interrupts reports whether a critical problem keeps the clients of a running group from being served.
+func (f *facts) interrupts(p cluster.Problem, g cluster.GroupView) bool {
+	switch p.Kind {
+	case cluster.KindMirrorSuspended, cluster.KindMirrorNoData:
+		return f.mirror(p.Subject).Group == g.Key
+	case "groups_paused":
+		return p.Subject == g.Owner
+	case "address_contested":
+		return slices.Contains(virtualIPs(g), p.Subject)
+	case "announce_failed":
+		return f.announces(g, p)
+	}
+	return f.group(p.Subject).Key == g.Key && !problem.Of(p.Kind).Is(problem.Elsewhere)
+}
+
+func (f *facts) announces(g cluster.GroupView, p cluster.Problem) bool {
+	return slices.ContainsFunc(f.Announcements, func(a cluster.AnnouncementView) bool { return a.Group == g.Key && a.Subject == p.Subject })
+}

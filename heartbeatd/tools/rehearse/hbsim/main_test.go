@@ -1,0 +1,9 @@
+package hbsim
+
+import (
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/network/netaddr/nstest"
+)
+
+func TestMain(m *testing.M) { nstest.Alone(m) }
