@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/drbdd/blockdev/flusher"
 	"example.org/classicha.git/drbdd/blockdev/fuse/keeper"
-	"example.org/classicha.git/drbdd/blockdev/inherit"
 	"example.org/classicha.git/drbdd/daemon"
 	"example.org/classicha.git/drbdd/tools/drbdadm"
 	"example.org/classicha.git/drbdd/tools/drbdmeta"
@@ -78,8 +78,8 @@ func run(name string, args []string) int {
 			return 2
 		}
 	}
-	if inherit.Needed() {
-		_ = inherit.Prctl(unix.PR_SET_IO_FLUSHER) // The daemon checks the result with flusher.Protect, and logs a failure.
+	if flusher.MustInherit() {
+		_ = flusher.InheritPrctl(unix.PR_SET_IO_FLUSHER) // The daemon checks the result with flusher.Protect, and logs a failure.
 	}
 	return daemon.Main(args, os.Stdout, os.Stderr)
 }

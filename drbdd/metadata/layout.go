@@ -5,7 +5,7 @@ import (
 	"math"
 	"strconv"
 
-	"example.org/classicha.git/internal/verbatim"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Index says how metadata is placed (section 1): one of the named values, or the
@@ -31,7 +31,7 @@ func ParseIndex(s string) (Index, error) {
 	}
 	n, err := strconv.ParseUint(s, 0, 8)
 	if err != nil {
-		return 0, verbatim.Errorf("'%s' is not a valid index number.", s)
+		return 0, wording.Verbatimf("'%s' is not a valid index number.", s)
 	}
 	return Index(n), nil
 }

@@ -3,10 +3,9 @@ package metadata
 import (
 	"cmp"
 	"encoding/binary"
-
 	"slices"
 
-	"example.org/classicha.git/internal/verbatim"
+	"example.org/classicha.git/internal/wording"
 )
 
 // ALFormat is the kind of activity log found on a disk.
@@ -43,8 +42,8 @@ const maxBadSlots = 64
 // Errors of ApplyRule: nobody knows which extents were hot. The texts are those
 // of drbdmeta.
 var (
-	ErrALUnusable = verbatim.Error("No usable activity log found. Do you need to create-md?")
-	ErrALNoUpdate = verbatim.Error("No valid AL update transaction found.")
+	ErrALUnusable = wording.Verbatim("No usable activity log found. Do you need to create-md?")
+	ErrALNoUpdate = wording.Verbatim("No valid AL update transaction found.")
 )
 
 // ReadAL reads the whole activity log area (Layout.AL, ALSize bytes) and replays

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"example.org/classicha.git/internal/verbatim"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Magic numbers of the super block.
@@ -21,7 +21,7 @@ const DefaultALExtents = 257
 
 // Errors of reading a super block.
 var (
-	ErrNoMetadata = verbatim.Error("No valid meta data found")
+	ErrNoMetadata = wording.Verbatim("No valid meta data found")
 	ErrV07        = fmt.Errorf("%w: format v07", ErrNoMetadata)
 	ErrV09        = fmt.Errorf("%w: format v09", ErrNoMetadata)
 	ErrUnclean    = errors.New(`Found meta data is "unclean", please apply-al first`)
@@ -153,10 +153,10 @@ func (s *Superblock) String() string {
 func hex32(v uint32) string { return fmt.Sprintf("0x%x", v) }
 
 // ErrInconsistent is Outdate's refusal.
-var ErrInconsistent = verbatim.Error("Device is inconsistent.")
+var ErrInconsistent = wording.Verbatim("Device is inconsistent.")
 
 // ErrNewer is Outdate's refusal, too.
-var ErrNewer = verbatim.Error("This disk has writes that the peer lacks, so it cannot be marked Outdated.")
+var ErrNewer = wording.Verbatim("This disk has writes that the peer lacks, so it cannot be marked Outdated.")
 
 // Outdate marks the data as possibly old, as drbdmeta's outdate does. Data that is newer
 // than the peer's, as far as is known here, is not: the original does not look.

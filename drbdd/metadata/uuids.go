@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.org/classicha.git/internal/verbatim"
+	"example.org/classicha.git/internal/wording"
 )
 
 // JustCreated is the current UUID of metadata that never met a peer.
@@ -90,14 +90,14 @@ func (s *Superblock) SetGI(text string) error {
 				return fmt.Errorf("'%s': Numerical result out of range", field)
 			}
 			if err != nil {
-				return verbatim.Errorf("'%s' is not a number.", field)
+				return wording.Verbatimf("'%s' is not a number.", field)
 			}
 			*slots[i] = x
 		case i < len(slots)+len(giFlags):
 			g := giFlags[i-len(slots)]
 			x, err := strconv.ParseUint(field, 10, 64)
 			if err != nil {
-				return verbatim.Errorf("'%s' is not a number.", field)
+				return wording.Verbatimf("'%s' is not a number.", field)
 			}
 			switch x {
 			case 0:
@@ -105,7 +105,7 @@ func (s *Superblock) SetGI(text string) error {
 			case 1:
 				f |= g
 			default:
-				return verbatim.Errorf("'%s' is not 0 or 1.", field)
+				return wording.Verbatimf("'%s' is not 0 or 1.", field)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"example.org/classicha.git/drbdd/peer/internal/record"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/drbdd/wire/digest"
-	"example.org/classicha.git/internal/verbatim"
+	"example.org/classicha.git/internal/wording"
 )
 
 func isEOF(err error) bool { return errors.Is(err, io.EOF) }
@@ -316,5 +316,5 @@ func (r *receiver) verify(body wire.Body, payload *blockdev.Buffer, sum []byte) 
 	case wire.Trim:
 		sector = b.Sector
 	}
-	return verbatim.Errorf("Digest integrity check FAILED: %ds +%d", sector, size)
+	return wording.Verbatimf("Digest integrity check FAILED: %ds +%d", sector, size)
 }

@@ -6,13 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // This file adds to the View what is known about each group: where it runs, its checks, and why it does not start or move.
@@ -245,7 +244,7 @@ type NotStartedView struct {
 }
 
 // ReasonResuming is the reason of a group whose stopped line is gone, while the nodes check that none of them runs it.
-const ReasonResuming = notstarted.ParkedPeer
+const ReasonResuming = problem.ReasonParkedPeer
 
 // viewNotStarted adds the reason to each group that the View shows as running nowhere.
 func (n *Node) viewNotStarted(v *View) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
-
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/fencing"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/classic"
@@ -15,9 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/fencing"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -53,38 +51,38 @@ func TestReasonsOfTheStartGate(t *testing.T) {
 		"the peer holds nothing":   {2, func(*Node, *roster.Peer) {}, "", "not yet agreed"},
 		"the peer is fenced":       {2, func(_ *Node, p *roster.Peer) { setFenced(p) }, "", "not yet agreed"},
 		"the peer has shut down":   {2, func(_ *Node, p *roster.Peer) { p.Apply(member.ShutdownDone) }, "", "not yet agreed"},
-		"withdrawn":                {2, func(n *Node, _ *roster.Peer) { n.life.Withdrawn = "a clone" }, notstarted.NameConflict, "a clone"},
-		"shutdown":                 {2, func(n *Node, _ *roster.Peer) { n.life.Phase = lifecycle.Releasing }, notstarted.Shutdown, "is stopping"},
-		"maintenance":              {2, func(n *Node, _ *roster.Peer) { n.life.Maintenance.Since = t0 }, notstarted.Maintenance, "hb maint off"},
-		"joining":                  {2, func(n *Node, _ *roster.Peer) { n.life.Joined = false }, notstarted.Joining, "initdead"},
-		"placement":                {3, func(n *Node, _ *roster.Peer) { n.cfg.Groups[1].Only = true }, notstarted.Placement, "prefer"},
-		"no majority":              {3, func(n *Node, _ *roster.Peer) { n.cfg.Quorum.Policy = quorum.Stop }, notstarted.Quorum, "majority"},
-		"the peer is lost":         {2, func(_ *Node, p *roster.Peer) { setLost(p) }, notstarted.LostPeer, "node2 may still run it"},
-		"fencing":                  {2, pending(func(*fencing.Operation) {}), notstarted.Fencing, "is being fenced"},
-		"fencing has failed":       {2, pending(func(f *fencing.Operation) { f.Failed = true }), notstarted.FailedFence, "could not be fenced"},
-		"drbdd answers":            {2, pending(func(f *fencing.Operation) { f.Spared = true }), notstarted.ConnectedDRBD, "drbdd"},
-		"the peer is stopping":     {2, func(_ *Node, p *roster.Peer) { p.Apply(member.ShutdownBegun) }, notstarted.StoppingPeer, "shutting down"},
-		"no report":                {2, func(_ *Node, p *roster.Peer) { forgetReports(p) }, notstarted.MissingReport, "not reported"},
-		"no report of three":       {3, func(_ *Node, p *roster.Peer) { forgetReports(p) }, notstarted.MissingReport, "not reported"},
-		"the peer holds it":        {2, func(_ *Node, p *roster.Peer) { p.Claims.Holds = model.HoldLocal }, notstarted.Owner, "node2 holds it"},
+		"withdrawn":                {2, func(n *Node, _ *roster.Peer) { n.life.Withdrawn = "a clone" }, problem.ReasonNameConflict, "a clone"},
+		"shutdown":                 {2, func(n *Node, _ *roster.Peer) { n.life.Phase = lifecycle.Releasing }, problem.ReasonShutdown, "is stopping"},
+		"maintenance":              {2, func(n *Node, _ *roster.Peer) { n.life.Maintenance.Since = t0 }, problem.ReasonMaintenance, "hb maint off"},
+		"joining":                  {2, func(n *Node, _ *roster.Peer) { n.life.Joined = false }, problem.ReasonJoining, "initdead"},
+		"placement":                {3, func(n *Node, _ *roster.Peer) { n.cfg.Groups[1].Only = true }, problem.ReasonPlacement, "prefer"},
+		"no majority":              {3, func(n *Node, _ *roster.Peer) { n.cfg.Quorum.Policy = quorum.Stop }, problem.ReasonQuorum, "majority"},
+		"the peer is lost":         {2, func(_ *Node, p *roster.Peer) { setLost(p) }, problem.ReasonLostPeer, "node2 may still run it"},
+		"fencing":                  {2, pending(func(*fencing.Operation) {}), problem.ReasonFencing, "is being fenced"},
+		"fencing has failed":       {2, pending(func(f *fencing.Operation) { f.Failed = true }), problem.ReasonFailedFence, "could not be fenced"},
+		"drbdd answers":            {2, pending(func(f *fencing.Operation) { f.Spared = true }), problem.ReasonConnectedDRBD, "drbdd"},
+		"the peer is stopping":     {2, func(_ *Node, p *roster.Peer) { p.Apply(member.ShutdownBegun) }, problem.ReasonStoppingPeer, "shutting down"},
+		"no report":                {2, func(_ *Node, p *roster.Peer) { forgetReports(p) }, problem.ReasonMissingReport, "not reported"},
+		"no report of three":       {3, func(_ *Node, p *roster.Peer) { forgetReports(p) }, problem.ReasonMissingReport, "not reported"},
+		"the peer holds it":        {2, func(_ *Node, p *roster.Peer) { p.Claims.Holds = model.HoldLocal }, problem.ReasonOwner, "node2 holds it"},
 		"it holds the other class": {2, func(_ *Node, p *roster.Peer) { p.Claims.Holds = model.HoldForeign }, "", "not yet agreed"},
 		"a majority rules it out":  {3, func(_ *Node, p *roster.Peer) { setLost(p) }, "", "not yet agreed"},
 		"the owner of three is lost": {3, func(_ *Node, p *roster.Peer) {
 			p.Claims.Groups.Held = []bool{false, true}
 			setLost(p)
-		}, notstarted.LostPeer, "node2 may still run it"},
+		}, problem.ReasonLostPeer, "node2 may still run it"},
 		"an unclean restart": {2, func(n *Node, p *roster.Peer) {
 			n.cfg.Fencing, p.Unclean.Classes = true, model.HoldLocal
-		}, notstarted.RestartedPeer, "without a clean shutdown"},
+		}, problem.ReasonRestartedPeer, "without a clean shutdown"},
 		"stopped in maintenance": {2, func(_ *Node, p *roster.Peer) {
 			p.Report.Maintenance.Left, p.Report.Runs = true, "-r"
 			setLost(p)
-		}, notstarted.UnmanagedPeer, "maintenance mode"},
+		}, problem.ReasonUnmanagedPeer, "maintenance mode"},
 		"wait_for_peer": {2, func(n *Node, p *roster.Peer) {
 			n.cfg.WaitForPeer = time.Hour
 			*p = roster.Peer{Name: p.Name, Index: p.Index}
 			setLost(p)
-		}, notstarted.WaitForPeer, "wait_for_peer"},
+		}, problem.ReasonWaitForPeer, "wait_for_peer"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, p := gateNode(testConfig([]string{"node1", "node2", "node3"}[:c.nodes]...))

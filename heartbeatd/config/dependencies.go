@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/config/inventory"
 )
 
 // Dependency says that two groups work only if they run on the same node.
@@ -16,7 +15,7 @@ type Dependency struct {
 }
 
 // Guessed reports whether the files only suggest the dependency.
-func (d Dependency) Guessed() bool { return strings.Contains(d.Reason, inventory.SeemsToNeed) }
+func (d Dependency) Guessed() bool { return strings.Contains(d.Reason, catalog.SeemsToNeed) }
 
 // GroupsMoveAlone reports whether groups with the same preferred node are allowed to run on different nodes.
 func (c *Config) GroupsMoveAlone() bool {
@@ -33,10 +32,10 @@ func (c *Config) Dependencies() (list []Dependency) {
 	for _, word := range c.RunsEverywhere {
 		everywhere[word] = true
 	}
-	var items []inventory.Item
+	var items []catalog.Item
 	for g, group := range c.Resources.Groups {
 		for i, r := range group.Resources {
-			item := inventory.Item{Spec: r.Spec(), Group: g, Index: i, Word: r.Raw}
+			item := catalog.Item{Spec: r.Spec(), Group: g, Index: i, Word: r.Raw}
 			if item.IsOCF() {
 				item.Word = strings.Join([]string{r.Script, item.Agent, item.Instance}, "::")
 			}
@@ -46,7 +45,7 @@ func (c *Config) Dependencies() (list []Dependency) {
 		}
 	}
 	secrets := c.Secrets()
-	for _, n := range inventory.Needs(items, c.Resources.mirrorOf) {
+	for _, n := range catalog.Needs(items, c.Resources.mirrorOf) {
 		list = append(list, Dependency{n.Group, n.Other, secrets.Text(n.Reason), c.Resources.Groups[n.Group].Resources[n.Index].Pos})
 	}
 	return list
@@ -54,7 +53,7 @@ func (c *Config) Dependencies() (list []Dependency) {
 
 // describe works out the facts about all resources, so that no later question has to read a file.
 func (h *Haresources) describe(env *Env) {
-	reader := inventory.Reader{Dirs: []string{path.Dir(h.File)}, ReadFile: env.ReadFile, UnitFiles: env.UnitFiles}
+	reader := catalog.ItemReader{Dirs: []string{path.Dir(h.File)}, ReadFile: env.ReadFile, UnitFiles: env.UnitFiles}
 	if dir := path.Dir(env.ScriptDir); env.ScriptDir != "" && dir != reader.Dirs[0] {
 		reader.Dirs = append(reader.Dirs, dir) // A copy that uses this node's scripts also uses their parameter files.
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/config/inventory/spellings"
+	"example.org/classicha.git/heartbeatd/catalog/spellings"
 )
 
 func TestDependencies(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 )
 
@@ -67,7 +66,7 @@ func MirroredDirs(group []catalog.Spec) (dirs []string) {
 		}
 		before := len(dirs)
 		for _, bind := range group {
-			if bind.FS.IsBind() && path.IsAbs(bind.FS.Dir) && needs.Within(path.Clean(bind.FS.Device), path.Clean(s.FS.Dir)) {
+			if bind.FS.IsBind() && path.IsAbs(bind.FS.Dir) && services.Within(path.Clean(bind.FS.Device), path.Clean(s.FS.Dir)) {
 				dirs = append(dirs, path.Clean(bind.FS.Dir))
 			}
 		}
@@ -99,12 +98,12 @@ func WantedSyncDirs(group []catalog.Spec) (lines []SyncDir) {
 	slices.Sort(safe)
 	safe = slices.Compact(safe)
 	for _, dir := range MirroredDirs(group) {
-		if needs.Within(dir, safe...) {
+		if services.Within(dir, safe...) {
 			continue
 		}
 		lines = append(lines, SyncDir{Dir: dir, Sync: true})
 		for _, inner := range safe {
-			if needs.Within(inner, dir) {
+			if services.Within(inner, dir) {
 				lines = append(lines, SyncDir{Dir: inner})
 			}
 		}
@@ -138,7 +137,7 @@ func (c *Config) DirSyncEnv() []string {
 		specs := g.Specs()
 		for _, s := range specs {
 			own := slices.DeleteFunc(slices.Clone(specs), func(o catalog.Spec) bool { return !o.FS.IsBind() && o.FS != s.FS })
-			if slices.ContainsFunc(c.Ext.SyncWrites, func(l SyncDir) bool { return l.Sync && needs.Within(l.Dir, MirroredDirs(own)...) }) {
+			if slices.ContainsFunc(c.Ext.SyncWrites, func(l SyncDir) bool { return l.Sync && services.Within(l.Dir, MirroredDirs(own)...) }) {
 				points = append(points, s.FS.Dir)
 			}
 		}

@@ -14,7 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
 	"example.org/classicha.git/heartbeatd/network/media"
-	"example.org/classicha.git/heartbeatd/node/mediaspec"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -77,7 +77,7 @@ func TestMediumSpec(t *testing.T) {
 	c := parse(t, "udpport 700\nbaud 38400\nbcast eth0\nucast eth1 10.0.0.2\nmcast eth2 225.0.0.1 695 2 1\nserial /dev/ttyS1\nping 10.0.0.254\nping_group gw 10.0.0.1 10.0.0.2\n", "")
 	var got []string
 	for _, m := range c.HA.Media {
-		s := mediaspec.Of(m, nil)
+		s := sysenv.MediaSpec(m, nil)
 		got = append(got, strings.Join([]string{s.Kind, s.Interface, s.Address, s.TTY, s.Name, strings.Join(s.Hosts, "+")}, ","))
 		switch s.Kind {
 		case media.KindBcast, media.KindUcast:

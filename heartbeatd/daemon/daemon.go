@@ -26,8 +26,6 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/statusport"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statusview"
 	"example.org/classicha.git/heartbeatd/daemon/internal/tiebreaker"
-	"example.org/classicha.git/heartbeatd/daemon/notify"
-	"example.org/classicha.git/heartbeatd/daemon/record"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/node/state"
@@ -66,7 +64,7 @@ type Daemon struct {
 	port          *statusport.Port
 
 	// The start makes these.
-	record    *record.Keeper
+	record    *recordKeeper
 	alerts    *alert.Queue
 	fencing   *fencing.Agents
 	drills    *drills.Standby
@@ -81,7 +79,7 @@ type Daemon struct {
 	clock     coreClock
 	load      loadAverage
 	requests  requests
-	service   notify.Manager
+	service   serviceManager
 	stopTimer *time.Timer // a stop was asked for
 	ending    *ending
 	closers   [exitStages][]closer // see onExit

@@ -17,7 +17,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/reload"
-	"example.org/classicha.git/heartbeatd/daemon/watch"
 	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/hlog"
@@ -181,7 +180,7 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) error {
 
 // watchConf says in the log that changed files wait for a reload. It does not act on them.
 func (d *Daemon) watchConf() {
-	w, err := watch.Dir(d.paths.Conf, watch.DefaultNames, watch.DefaultQuiet, func(names []string) {
+	w, err := watchDir(d.paths.Conf, configNames, configQuiet, func(names []string) {
 		for i, n := range names {
 			names[i] = filepath.Join(d.paths.Conf, n)
 		}

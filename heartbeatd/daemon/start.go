@@ -18,7 +18,6 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
-	"example.org/classicha.git/heartbeatd/daemon/record"
 	"example.org/classicha.git/heartbeatd/network/nic"
 	"example.org/classicha.git/heartbeatd/network/resolve"
 	"example.org/classicha.git/heartbeatd/node/rt"
@@ -140,7 +139,7 @@ func (d *Daemon) start(sched rt.Status) error {
 		d.status.Resume(h.Outages)
 	}
 	d.reserveState()
-	d.record = record.Open(p.record(), ha.Node, d.log.Warnf)
+	d.record = openRecord(p.record(), ha.Node, d.log.Warnf)
 	d.onExit(exitFiles, "event record", d.record.Close)
 	if !d.opt.restart {
 		d.record.Note("heartbeat", config.Starting) // logged before there was a place for it

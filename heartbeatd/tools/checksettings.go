@@ -9,7 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/design"
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/node/pausable"
+	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/internal/infile"
 )
@@ -25,7 +25,7 @@ func withSettingsAdvice(found config.Findings, c *config.Config, dir string, wat
 	if !sysenv.IsForThisHost(dir) {
 		cluster = cluster.AssumePausable()
 	} else if cluster.Witness != "" {
-		cluster.Pausable = design.Pausable(c, pausable.Groups(context.Background(), c, dir), watchdog)
+		cluster.Pausable = design.Pausable(c, resource.PausableGroups(context.Background(), c, dir), watchdog)
 	}
 	advice := cluster.Advice(c.HA.Node)
 	found = slices.DeleteFunc(found, func(f config.Finding) bool {

@@ -14,7 +14,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/ctl"
-	"example.org/classicha.git/heartbeatd/node/scriptenv"
 	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/heartbeatd/service/drillstate"
 	"example.org/classicha.git/heartbeatd/status/proof"
@@ -83,7 +82,7 @@ func (s standbyDrill) perform(group int, previous drillstate.Result) (r drillsta
 		return drillstate.Result{Outcome: drillstate.Failed, Reason: "heartbeat would not start: " + why, Ended: time.Now()}
 	}
 	job := standbydrill.Plan(s.conf, group)
-	job.Lock, job.HaDir, job.Env = drillstate.LockIn(s.places.Run), s.places.Conf, scriptenv.Of(s.conf, s.places.Conf, s.socket)
+	job.Lock, job.HaDir, job.Env = drillstate.LockIn(s.places.Run), s.places.Conf, sysenv.ScriptEnv(s.conf, s.places.Conf, s.socket)
 	job.Quick = s.has("quick") && previous.Fault != drillstate.FileSystem
 	if job.Before, job.RunDir = s.before, s.places.Run; s.has("before") {
 		job.Before.Dir, _ = os.Getwd()

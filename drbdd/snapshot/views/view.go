@@ -25,7 +25,6 @@ import (
 	"example.org/classicha.git/drbdd/blockdev/fuse"
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/snapshot/snapstore"
-	"example.org/classicha.git/drbdd/snapshot/viewmount"
 	"example.org/classicha.git/internal/private"
 )
 
@@ -224,7 +223,7 @@ func (v *View) release() {
 		fronts.Go(func() {
 			err := f.Abort(context.Background())
 			if !v.spec.NBD {
-				err = errors.Join(err, removeFile(f.Device()), viewmount.DetachDevice(v.spec.Dirs.Mounts(), f.Device()))
+				err = errors.Join(err, removeFile(f.Device()), DetachDevice(v.spec.Dirs.Mounts(), f.Device()))
 			}
 			if err != nil {
 				v.spec.Warn("cannot remove %s: %v", f.Device(), err)

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/drbdd/snapshot/viewmount"
 	"example.org/classicha.git/drbdd/snapshot/views"
 	"example.org/classicha.git/internal/proc"
 )
@@ -159,8 +158,8 @@ func (t *tool) execInView(ctx context.Context, x target, v views.Opened) (code i
 	return runTree(ctx, cmd)
 }
 
-func mountView(resource, tag string, v views.Opened) (*viewmount.Place, error) {
-	place, err := viewmount.Reserve(v.MountDir, resource, tag)
+func mountView(resource, tag string, v views.Opened) (*views.MountPlace, error) {
+	place, err := views.ReserveMount(v.MountDir, resource, tag)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"example.org/classicha.git/internal/lockfile"
-	"example.org/classicha.git/internal/verbatim"
+	"example.org/classicha.git/internal/wording"
 )
 
 // maxMinor is the largest minor number that Linux has.
@@ -35,7 +35,7 @@ func parseMinor(word string) (int, error) {
 	}
 	n, err := strconv.ParseUint(digits, 10, 32)
 	if err != nil || n > maxMinor || (strings.HasPrefix(word, "/") && !strings.HasPrefix(word, "/dev/drbd")) {
-		return 0, verbatim.Errorf("Cannot determine minor device number of device '%s'", word)
+		return 0, wording.Verbatimf("Cannot determine minor device number of device '%s'", word)
 	}
 	return int(n), nil
 }

@@ -8,7 +8,7 @@ import (
 	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/control/options"
-	"example.org/classicha.git/internal/verbatim"
+	"example.org/classicha.git/internal/wording"
 )
 
 // value converts an option as it was written to what a request has.
@@ -35,7 +35,7 @@ func (g given) value() (string, error) {
 	case addressOpt:
 		// Nothing in the protocol needs it, no drbdadm sends it, and a daemon that
 		// ignored it would connect elsewhere than it was told.
-		return "", verbatim.Errorf("Option --%s: drbdd does not support alternate addresses", o.name)
+		return "", wording.Verbatimf("Option --%s: drbdd does not support alternate addresses", o.name)
 	}
 	return g.text, nil
 }

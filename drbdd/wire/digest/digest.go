@@ -18,7 +18,7 @@ import (
 	"hash"
 	"hash/crc32"
 
-	"example.org/classicha.git/internal/verbatim"
+	"example.org/classicha.git/internal/wording"
 )
 
 // ChallengeSize is the number of random bytes of our challenge; a peer may send up
@@ -35,10 +35,10 @@ const MaxSecret = 63
 // response of another length only ends the connection attempt.
 var (
 	ErrUnknownAlg    = errors.New("unknown algorithm")
-	ErrSameChallenge = verbatim.Error("Peer presented the same challenge!")
+	ErrSameChallenge = wording.Verbatim("Peer presented the same challenge!")
 	ErrChallengeSize = errors.New("AuthChallenge of a size that is not allowed")
 	ErrResponseSize  = errors.New("AuthResponse of the wrong size")
-	ErrWrongResponse = verbatim.Error("Authentication of peer failed")
+	ErrWrongResponse = wording.Verbatim("Authentication of peer failed")
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

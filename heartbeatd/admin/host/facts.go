@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/admin/storage"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -42,7 +42,7 @@ type Inquiry struct {
 	Job      *storage.Job
 	Targets  []storage.Target // These are the job's services.
 	Writable []string
-	Needs    []needs.Need
+	Needs    []services.Need
 	Owners   []storage.Owner
 	Original bool // The host has the data that will be copied.
 }
@@ -58,7 +58,7 @@ func (c *calls) addTargets(targets []storage.Target) {
 			c.add("programs", t.Programs, t.PlainProgram)
 		}
 		if t.Unit != "" {
-			c.add("unit", append([]string{strconv.Itoa(i), t.Unit, needs.Properties}, t.Boot...)...)
+			c.add("unit", append([]string{strconv.Itoa(i), t.Unit, services.NeedProperties}, t.Boot...)...)
 		}
 		if t.Script != nil {
 			c.add("script", append([]string{strconv.Itoa(i)}, t.Script...)...)
@@ -197,7 +197,7 @@ func parseFacts(out string, q Inquiry) storage.Facts {
 		}
 	}
 	for i, t := range q.Targets {
-		f.Services[i].Needs = needs.Parse(t.Unit, properties[strconv.Itoa(i)])
+		f.Services[i].Needs = services.ParseNeeds(t.Unit, properties[strconv.Itoa(i)])
 	}
 	return f
 }

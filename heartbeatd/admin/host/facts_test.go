@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/admin/storage"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
+	"example.org/classicha.git/heartbeatd/catalog/spellings"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/inventory/spellings"
 	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
@@ -43,7 +43,7 @@ func TestNeedsOfAUnit(t *testing.T) {
 		{"[]=/opt/optional", "[]=curl -o /opt/notes.py"}:     strings.Replace(all, " {u argument /opt/notes.py 0 0}", "", 1) + " {u directory /opt/notes 0 0} {u user notes 0 0}]",
 		{"RootDirectory=", "RootDirectory=/jail"}:            "[]",
 	} {
-		if got := fmt.Sprint(needs.Parse("u", strings.Split(strings.Replace(shown, edit[0], edit[1], 1), "\n"))); got != want {
+		if got := fmt.Sprint(services.ParseNeeds("u", strings.Split(strings.Replace(shown, edit[0], edit[1], 1), "\n"))); got != want {
 			t.Errorf("with %q: got %s, want %s", edit[1], got, want)
 		}
 	}
@@ -59,8 +59,8 @@ func TestAScriptIsNeededUnlessTheUnitCreatesIt(t *testing.T) {
 		"wget -qO /opt/notes.py http://192.0.2.1/":       false,
 		"sh -c generate >/opt/notes.py; echo has worked": false,
 	} {
-		list := needs.Parse("u", strings.Split(strings.Replace(shown, "[]=/opt/optional", "[]="+command, 1), "\n"))
-		if got := slices.ContainsFunc(list, func(n needs.Need) bool { return n.Name == "/opt/notes.py" }); got != want {
+		list := services.ParseNeeds("u", strings.Split(strings.Replace(shown, "[]=/opt/optional", "[]="+command, 1), "\n"))
+		if got := slices.ContainsFunc(list, func(n services.Need) bool { return n.Name == "/opt/notes.py" }); got != want {
 			t.Errorf("after %q: needed is %v", command, got)
 		}
 	}

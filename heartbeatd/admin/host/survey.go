@@ -14,7 +14,6 @@ import (
 	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/fencing/bucket"
 	"example.org/classicha.git/heartbeatd/fencing/witness"
-	"example.org/classicha.git/heartbeatd/node/pausable"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/node/resource/systemd"
 	"example.org/classicha.git/heartbeatd/node/sysenv"
@@ -82,7 +81,7 @@ func (l *local) Layout(word string) services.Layout {
 }
 
 func (l *local) PausableGroups(ctx context.Context, conf *config.Config) []int {
-	return pausable.Groups(ctx, conf, l.dir)
+	return resource.PausableGroups(ctx, conf, l.dir)
 }
 
 func (l *local) Demand(ctx context.Context, dirs []string) (storage.Demand, error) {

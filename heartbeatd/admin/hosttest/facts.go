@@ -13,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/resource/systemd"
@@ -60,7 +59,7 @@ func (n *Node) services(targets []storage.Target) []storage.ServiceFacts {
 			f.Standalone = "standalone-" + strings.Fields(rest)[0]
 		}
 		if u.Program != "" {
-			f.Needs = []needs.Need{{Unit: t.Unit, Kind: needs.Program, Name: u.Program}}
+			f.Needs = []services.Need{{Unit: t.Unit, Kind: services.NeedsProgram, Name: u.Program}}
 		}
 	}
 	return list

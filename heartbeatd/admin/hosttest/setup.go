@@ -11,7 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/storage"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/internal/pace"
 )
 
@@ -93,7 +93,7 @@ func (h *twin) Mount(ctx context.Context, fs host.FileSystem, dir string) error 
 func (h *twin) Unmount(ctx context.Context, dir string) error {
 	return h.do(ctx, "Unmount", func() error {
 		for name, u := range h.Units {
-			if u.Running && h.Mounts[dir] != "" && needs.Within(u.DataDir, dir) {
+			if u.Running && h.Mounts[dir] != "" && services.Within(u.DataDir, dir) {
 				return fmt.Errorf("%s: %s is busy, because %s runs", h.Name, dir, name)
 			}
 		}

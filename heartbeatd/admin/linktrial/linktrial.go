@@ -18,7 +18,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/network/media"
-	"example.org/classicha.git/heartbeatd/node/mediaspec"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 )
 
 // Option is the argument of hb that leads to Serve.
@@ -69,7 +69,7 @@ func Run(ctx context.Context, p Plan) Result {
 	}
 	var open []media.Medium
 	for _, spec := range p.Media {
-		if m, err := media.New(mediaspec.Of(spec, nil)); err == nil && m.Open(receive) == nil {
+		if m, err := media.New(sysenv.MediaSpec(spec, nil)); err == nil && m.Open(receive) == nil {
 			open = append(open, m)
 		}
 	}

@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/admin/storage"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 )
@@ -308,7 +307,7 @@ func (a *Answers) DataDir() string {
 	for _, name := range a.Services {
 		dirs = append(dirs, a.layout(name).Data...)
 	}
-	dirs = slices.DeleteFunc(dirs, func(dir string) bool { return needs.Within(dir, a.Local...) })
+	dirs = slices.DeleteFunc(dirs, func(dir string) bool { return services.Within(dir, a.Local...) })
 	return strings.Join(outermost(dirs), ",")
 }
 
@@ -372,7 +371,7 @@ func (a *Answers) SetDisk(s string) error {
 		if dir = path.Clean(dir); slices.Contains(systemDirs, dir) || strings.HasPrefix(dir, "/dev/") {
 			return fmt.Errorf("%s is a system directory and cannot be the mount point; use the service's data directory, such as /srv/data", dir)
 		}
-		if needs.Within(dir, a.Local...) {
+		if services.Within(dir, a.Local...) {
 			return fmt.Errorf("%s is to be mirrored, but --unmirrored covers it; name only what stays on each node's own disk", dir)
 		}
 		dirs = append(dirs, dir)
@@ -459,7 +458,7 @@ func (a *Answers) Check() error {
 		return errors.New("--async applies to a mirror that does not have --sync; omit it")
 	case a.Size > 0 && strings.HasPrefix(a.Disk, "/dev/"):
 		return errors.New("--size is for a mirror in a file; omit it, or omit the disk")
-	case a.Disk != "" && needs.Within(a.Disk, append(slices.Clone(a.Binds), a.Mount)...):
+	case a.Disk != "" && services.Within(a.Disk, append(slices.Clone(a.Binds), a.Mount)...):
 		return fmt.Errorf("%s would be hidden by the mirror that it holds; name a file outside the data directories", a.Disk)
 	case a.Name != "" && len(a.resources()) == 0:
 		return errors.New("--name needs a group; give a service, a disk or a virtual IP")

@@ -17,7 +17,6 @@ import (
 	"strconv"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 )
 
@@ -183,7 +182,7 @@ type Facts struct {
 	Drbdd     Drbdd
 	Watchdog  Watchdog
 	Firewall  Firewall
-	Lacks     []needs.Need
+	Lacks     []services.Need
 	LoginKeys string // This is the authorized_keys file of the account that has logged in, if it has one.
 
 	HeartbeatEnabled, HeartbeatRunning bool
@@ -220,7 +219,7 @@ type ServiceFacts struct {
 
 	Standalone string // hb remove has written this unit for its mounts and addresses.
 
-	Needs       []needs.Need
+	Needs       []services.Need
 	PrepareText string // This is that of services.Layout, on the first node only.
 }
 

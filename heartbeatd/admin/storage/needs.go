@@ -5,16 +5,16 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
 // Needs returns what the units of the first node need from every node. It leaves out what the cluster provides.
-func (j *Job) Needs(first []ServiceFacts) (list []needs.Need) {
-	provided := slices.Concat(j.Provided, j.MountPoints(), []string{config.HADir}, needs.Volatile)
+func (j *Job) Needs(first []ServiceFacts) (list []services.Need) {
+	provided := slices.Concat(j.Provided, j.MountPoints(), []string{config.HADir}, services.Volatile)
 	for _, service := range first {
 		for _, need := range service.Needs {
-			if !needs.Within(need.Name, provided...) && !slices.Contains(list, need) {
+			if !services.Within(need.Name, provided...) && !slices.Contains(list, need) {
 				list = append(list, need)
 			}
 		}
@@ -30,18 +30,18 @@ func (p *preflight) needs(n int) {
 		}
 		what, remedy := string(need.Kind)+" "+need.Name, `install it there, or list it under "same" in haext.cf so that it is copied`
 		switch need.Kind {
-		case needs.Program:
+		case services.NeedsProgram:
 			what += " or its interpreter"
-		case needs.Argument:
+		case services.NeedsArgument:
 			what = "file " + need.Name
-		case needs.User, needs.Group:
+		case services.NeedsUser, services.NeedsGroup:
 			if slices.ContainsFunc(p.Facts[0].Data.Owners, func(o Owner) bool { return o.Kind == string(need.Kind) && o.Name == need.Name }) && n > 0 {
 				continue // ownerConflicts names it with its ID.
 			}
 			remedy = "create it there with " + string(need.Kind) + "add"
-		case needs.Directory:
+		case services.NeedsDirectory:
 			remedy = "create it there"
-		case needs.File:
+		case services.NeedsFile:
 		}
 		p.refuse(n, fmt.Sprintf("%s cannot start, because the %s is missing", strings.TrimSuffix(need.Unit, ".service"), what), remedy)
 	}

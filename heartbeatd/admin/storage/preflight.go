@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/internal/wording"
 )
@@ -268,7 +267,7 @@ func (p *preflight) storage(n int) {
 }
 
 func (p *preflight) mountPoints(n int) {
-	if keys := p.Facts[n].LoginKeys; keys != "" && p.Job.Nodes[n].Name != p.Job.Nodes[0].Name && needs.Within(keys, p.Job.Dirs()...) {
+	if keys := p.Facts[n].LoginKeys; keys != "" && p.Job.Nodes[n].Name != p.Job.Nodes[0].Name && services.Within(keys, p.Job.Dirs()...) {
 		p.refuse(n, "hb logs in with a key in "+keys+", which a standby cannot read once that directory is mirrored",
 			"on all nodes, move the home of that account out of "+p.Job.DirList()+" with usermod -m -d, or let root log in with a key")
 	}

@@ -14,7 +14,6 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/fencing/fencer"
-	"example.org/classicha.git/heartbeatd/fencing/systemid"
 	"example.org/classicha.git/heartbeatd/status/overview"
 )
 
@@ -125,17 +124,17 @@ func (d *fenceDrill) chooseProbe(ctx context.Context) (err error) {
 
 // compareIDs judges all devices, because the daemon uses the next one if one fails.
 func (d *fenceDrill) compareIDs(ctx context.Context) error {
-	ids := map[string]systemid.ID{}
+	ids := map[string]fencer.SystemID{}
 	for _, node := range d.Nodes {
-		text, err := d.On(node).ReadText(ctx, systemid.DMIFile)
+		text, err := d.On(node).ReadText(ctx, fencer.DMIFile)
 		if err != nil {
 			return err
 		}
-		ids[node], _ = systemid.Parse(text)
+		ids[node], _ = fencer.ParseSystemID(text)
 	}
 	own, peer := ids[d.Local], ids[d.peer]
 	for _, device := range d.devices {
-		id, known := systemid.Parse(device.SystemID)
+		id, known := fencer.ParseSystemID(device.SystemID)
 		doubt := device.Unknown
 		switch {
 		case !known:
@@ -143,7 +142,7 @@ func (d *fenceDrill) compareIDs(ctx context.Context) error {
 			doubt = "both nodes have the same DMI UUID"
 		case id.Matches(own):
 			return fmt.Errorf("%s for %s is the BMC of %s itself; correct the addresses in ha.cf, which may be swapped", device.Type, d.peer, d.Local)
-		case peer == systemid.ID{}:
+		case peer == fencer.SystemID{}:
 			doubt = d.peer + " has no DMI UUID, or a placeholder"
 		case id.Matches(peer):
 			d.Printf("%s reports the system ID of %s (%s).", device.Type, d.peer, peer)

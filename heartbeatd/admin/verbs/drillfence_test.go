@@ -10,7 +10,6 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/fencing/fencer"
-	"example.org/classicha.git/heartbeatd/fencing/systemid"
 )
 
 func uuidOf(node string) string { return "00112233-4455-6677-8899-aabbccddee0" + node }
@@ -22,7 +21,7 @@ func bmcOf(node string) hosttest.BMC {
 func pairWithBMCs(t *testing.T) *hosttest.World {
 	w := hosttest.Pair(t)
 	for node, peer := range map[string]string{"a": "b", "b": "a"} {
-		w.Nodes[node].Files[systemid.DMIFile], w.Nodes[node].BMCs = uuidOf(node)+"\n", []hosttest.BMC{bmcOf(peer)}
+		w.Nodes[node].Files[fencer.DMIFile], w.Nodes[node].BMCs = uuidOf(node)+"\n", []hosttest.BMC{bmcOf(peer)}
 	}
 	return w
 }
@@ -51,11 +50,11 @@ func TestFenceDrill(t *testing.T) {
 		{"b", "--active -y", func(a, _ node) { a.Proofs = []cluster.ProofView{{Name: "failover", State: "stale"}} }, 1, "runs, but", false, ""},
 		{"a", "-y", func(_, b node) { b.Off = true }, 1, "ssh cannot connect", false, ""},
 		{"a", "-y", func(a, _ node) { a.BMCs = nil }, 1, "no fence device", false, ""},
-		{"a", "-y", func(a, b node) { a.BMCs, b.Files[systemid.DMIFile] = b.BMCs, "" }, 1, "BMC of a itself", false, ""},
+		{"a", "-y", func(a, b node) { a.BMCs, b.Files[fencer.DMIFile] = b.BMCs, "" }, 1, "BMC of a itself", false, ""},
 		{"a", "-y", func(a, _ node) { a.BMCs = append(a.BMCs, bmcOf("c")) }, 1, "another server", false, ""},
 		{"a", "-y", func(a, _ node) { a.BMCs = append(a.BMCs, bmcOf("b")) }, 0, "does not prove its other", true, "bb"},
-		{"a", "-y", func(_, b node) { b.Files[systemid.DMIFile] = "" }, 0, "b has no DMI UUID", true, "bb"},
-		{"a", "-n", func(a, _ node) { a.Files[systemid.DMIFile] = uuidOf("b") }, 0, "the same DMI UUID", false, ""},
+		{"a", "-y", func(_, b node) { b.Files[fencer.DMIFile] = "" }, 0, "b has no DMI UUID", true, "bb"},
+		{"a", "-n", func(a, _ node) { a.Files[fencer.DMIFile] = uuidOf("b") }, 0, "the same DMI UUID", false, ""},
 		{"a", "-n", func(a, _ node) { a.BMCs[0].StaysOff = true }, 0, "POWER IT ON BY HAND", false, ""},
 		{"a", "-y", func(a, b node) { a.BMCs[0].Switches, a.Drilled, b.Drilled = "", "b", "b" }, 3, "the same boot ID", true, ""},
 	} {

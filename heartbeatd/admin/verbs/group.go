@@ -10,14 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
-	"example.org/classicha.git/heartbeatd/status/overview"
-
 	"example.org/classicha.git/heartbeatd/admin/change"
 	"example.org/classicha.git/heartbeatd/admin/files"
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/status/overview"
 )
 
 // groupTime limits the wait for a group. A database may need long for its recovery.
@@ -213,7 +212,7 @@ func (c *call) revive(v cluster.View, g cluster.GroupView) (steps []run.Step) {
 	case g.Disabled || g.Owner == "":
 	case g.State == "running" && (g.Check == cluster.CheckFailed || g.Check == cluster.CheckRetrying): // The monitor would wait for its next turn.
 		steps = append(steps, c.restartStep(v, g))
-	case g.State == "stopped" && !failed && (g.NotStarted == nil || g.NotStarted.Reason == notstarted.Stopped || byHand):
+	case g.State == "stopped" && !failed && (g.NotStarted == nil || g.NotStarted.Reason == problem.ReasonStopped || byHand):
 		steps = append(steps, run.Step{Text: "Start group " + g.Label() + " on " + g.Owner + ".", Run: func(ctx context.Context) error { return c.startGroup(ctx, v, g, false) }})
 	}
 	if failed || len(g.Absent) > 0 {

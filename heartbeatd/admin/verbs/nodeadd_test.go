@@ -14,7 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/admin/run"
-	"example.org/classicha.git/heartbeatd/config/inventory/spellings"
+	"example.org/classicha.git/heartbeatd/catalog/spellings"
 	"example.org/classicha.git/heartbeatd/node/resource/systemd"
 )
 

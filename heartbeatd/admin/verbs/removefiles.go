@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/admin/files"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 )
@@ -33,7 +32,7 @@ func withoutGroup(set files.Set, env files.Env, conf *config.Config, group int, 
 				return nil
 			}
 		case config.SyncWrites:
-			if needs.Within(strings.Trim(strings.Join(words[2:], " "), `'"`), config.MirroredDirs(conf.Resources.Groups[group].Specs())...) {
+			if services.Within(strings.Trim(strings.Join(words[2:], " "), `'"`), config.MirroredDirs(conf.Resources.Groups[group].Specs())...) {
 				return nil
 			}
 		case "same", "runs_everywhere", config.AtNode:

@@ -11,7 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/published"
+	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/wire/seal"
 )
 
@@ -91,7 +91,7 @@ func (c *call) requireTLS(ctx context.Context, set files.Set, has design.Cluster
 		}
 		e, wanted := set.Edit(c.Env()), "tls yes"
 		e.SetOption(r.Name, drbd.SectionNet, drbd.OptionTLS, "yes")
-		if secret, _ := drbd.Last(net, "shared-secret"); tlskeys.CheckSecret(secret.Value) != nil || published.Secret(secret.Value) {
+		if secret, _ := drbd.Last(net, "shared-secret"); tlskeys.CheckSecret(secret.Value) != nil || check.IsPublishedSecret(secret.Value) {
 			wanted += " and a new shared-secret"
 			e.SetOption(r.Name, drbd.SectionNet, "shared-secret", newSecret())
 			e.SeparateSecret(r.Name)

@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
-
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 )
 
 // GuardName is the drop-in that keeps a unit from starting while the mirror is not mounted.
@@ -25,7 +23,7 @@ type Layout struct {
 	Unknown string   `json:"unknown"` // sentences about what is not known, if anything
 	Gaps    Gaps     `json:"-"`       // Unknown explains these.
 
-	Needs []needs.Need `json:"-"` // Its configuration names these files and directories.
+	Needs []Need `json:"-"` // Its configuration names these files and directories.
 
 	// Prepare is a repeatable script that must run before the service is stopped and copied to a mirror.
 	// PrepareText describes it for a plan. Both are empty if there is nothing to do.

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/published"
 	"example.org/classicha.git/internal/redact"
 )
 
@@ -50,7 +49,7 @@ func publishedKeys(file config.File, c *config.Config) (found config.Findings) {
 		return nil
 	}
 	for _, n := range slices.Sorted(maps.Keys(c.Keys.ByNum)) {
-		if published.Secret(string(c.Keys.ByNum[n].Secret)) {
+		if IsPublishedSecret(string(c.Keys.ByNum[n].Secret)) {
 			found = append(found, config.Finding{Level: config.Warn, Stage: config.StageCheck, Pos: file.Pos(),
 				Text:   fmt.Sprintf("key %d is a published example, so any host on the network can control the cluster", n),
 				Remedy: "generate a new key with hb_keygen; for a running cluster, see CHANGING THE KEY in authkeys(5)"})

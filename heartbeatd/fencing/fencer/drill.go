@@ -13,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/fencing/systemid"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/redact"
@@ -47,7 +46,7 @@ func (f *Fencer) DrillDevices(ctx context.Context, node string) (list []DrillDev
 			continue
 		}
 		one := DrillDevice{Type: d.Type, StaysOff: d.StaysOff()}
-		if id, err := systemid.Read(ctx, d, node); err != nil {
+		if id, err := ReadSystemID(ctx, d, node); err != nil {
 			one.Unknown = wording.OneLine(redact.New(nil, d.Secrets()).Output(err.Error()))
 		} else {
 			one.SystemID = id.String()

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/catalog/services"
-	"example.org/classicha.git/heartbeatd/node/recovery"
 	"example.org/classicha.git/heartbeatd/node/resource/systemd"
 	"example.org/classicha.git/internal/pace"
 )
@@ -56,17 +55,17 @@ func unitIDs(units []systemd.Unit) (ids []string) {
 }
 
 // Recovery returns the state of the crash recovery of a started resource, and how long that may go without progress.
-func (r *Runner) Recovery(ctx context.Context, res Resource) (recovery.Sample, time.Duration) {
+func (r *Runner) Recovery(ctx context.Context, res Resource) (RecoverySample, time.Duration) {
 	row := databaseOf(res)
 	if row == nil {
-		return recovery.Sample{}, 0
+		return RecoverySample{}, 0
 	}
 	t, _ := r.locate(ctx, res, r.o.HaDir) // After an error there is no unit.
 	return sampleRecovery(row, r.lastSeen(t.unit)), r.o.StartTimeout
 }
 
-func sampleRecovery(row *services.Service, units []systemd.Unit) recovery.Sample {
-	return recovery.Look(row, unitIDs(units), slices.ContainsFunc(units, isStarting))
+func sampleRecovery(row *services.Service, units []systemd.Unit) RecoverySample {
+	return SampleRecovery(row, unitIDs(units), slices.ContainsFunc(units, isStarting))
 }
 
 func isStarting(u systemd.Unit) bool { return u.Sub == "start" }
@@ -116,11 +115,11 @@ func (r *Runner) outlastsScript(ctx context.Context, t target, env []string) boo
 // of a unit, watchStart takes that timeout over from systemd.
 func (r *Runner) watchStart(ctx context.Context, t target, end context.CancelCauseFunc) {
 	begin, limit, always := time.Now(), r.o.StartTimeout, context.WithoutCancel(ctx)
-	watch := recovery.Watch{Progress: begin}
+	watch := RecoveryWatch{Progress: begin}
 	var lifted []string
 	empty := 0
 	for pace.Sleep(ctx, min(recoveryPoll, limit/4)) {
-		vanished := withoutProcess(r.lastSeen(t.unit), recovery.HasProcess)
+		vanished := withoutProcess(r.lastSeen(t.unit), HasProcess)
 		// The I/O of a server that is ready must not excuse a hung ExecStartPost.
 		if len(vanished) > 0 || t.unit != "" && t.database.Recovery.Sign == "" {
 			_, _, _ = r.look(ctx, t.unit)

@@ -13,7 +13,7 @@ import (
 	drbdenv "example.org/classicha.git/drbdd/control/sysenv"
 	"example.org/classicha.git/heartbeatd/cluster/outdate"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/published"
+	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
@@ -70,7 +70,7 @@ func Mirrors(dir string) config.Mirrors {
 			m.Findings = append(m.Findings, config.Finding{Level: config.Warn, Pos: config.Pos(secret.Pos),
 				Text: "all users can read this file, and it contains a shared-secret", Remedy: "chmod 600 " + file})
 		}
-		if published.Secret(secret.Value) {
+		if check.IsPublishedSecret(secret.Value) {
 			m.Findings = append(m.Findings, config.Finding{Level: config.Warn, Pos: config.Pos(secret.Pos),
 				Text:   "the shared-secret of the resource " + r.Name + " is a published example, so it does not authenticate the peer",
 				Remedy: "set a random secret on both nodes, for example from openssl rand -hex 20, and run drbdadm adjust " + r.Name + " on both"})

@@ -4,7 +4,7 @@ import (
 	"os"
 	"path"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 )
 
 // maxTablespaces bounds the links that are read in one data directory.
@@ -29,7 +29,7 @@ func Linked(q Query, databases []string) (list []File) {
 			if !path.IsAbs(target) {
 				target = path.Join(path.Dir(link), target)
 			}
-			if local := disks.resolve(target); local != "" && !needs.Within(local, q.Exclude...) && !needs.Within(target, q.Exclude...) {
+			if local := disks.resolve(target); local != "" && !services.Within(local, q.Exclude...) && !services.Within(target, q.Exclude...) {
 				list = append(list, File{Path: link, Dir: local, Certain: true})
 			}
 		}

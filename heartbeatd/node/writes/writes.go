@@ -16,7 +16,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 )
 
@@ -169,14 +168,14 @@ func (o *observation) judge(v *view, f openFile, database bool) {
 			found.Dir, found.Certain, scratch = dir, true, isScratch(rest)
 		}
 	}
-	if !scratch && !needs.Within(f.name, o.exclude...) && f.isRegular() {
+	if !scratch && !services.Within(f.name, o.exclude...) && f.isRegular() {
 		o.add(found)
 	}
 }
 
 func (o *observation) add(f File) {
-	excluded := func(h home) bool { return f.Dir == h.host && needs.Within(h.seen, o.exclude...) }
-	if !needs.Within(f.Path, o.exclude...) && !slices.ContainsFunc(o.homes, excluded) {
+	excluded := func(h home) bool { return f.Dir == h.host && services.Within(h.seen, o.exclude...) }
+	if !services.Within(f.Path, o.exclude...) && !slices.ContainsFunc(o.homes, excluded) {
 		o.usage.Local = append(o.usage.Local, f)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -34,7 +34,7 @@ func pathsIn(line string) (paths []string) {
 func (a *audit) certificates(s service, configuration []string) (paths []string) {
 	var named []string
 	for _, need := range a.startFiles(s) {
-		if need.Kind == needs.File {
+		if need.Kind == services.NeedsFile {
 			named = append(named, need.Name)
 		}
 	}
@@ -43,7 +43,7 @@ func (a *audit) certificates(s service, configuration []string) (paths []string)
 	}
 	for _, name := range named {
 		switch target := a.resolve(name).path; {
-		case nodeCertificate.MatchString(target), generatedKey.MatchString(target), needs.Within(target, needs.Volatile...), strings.ContainsFunc(name+target, unicode.IsControl):
+		case nodeCertificate.MatchString(target), generatedKey.MatchString(target), services.Within(target, services.Volatile...), strings.ContainsFunc(name+target, unicode.IsControl):
 		case certbotLineage.MatchString(target):
 			paths = append(append(paths, name), a.lineage(certbotLineage.FindStringSubmatch(target)[1])...)
 		case a.isLink(name):

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -125,7 +125,7 @@ func scriptsIn(command string) []string {
 
 // ownScript returns the text of a script that the operator may have written, or "".
 func (a *audit) ownScript(name string) string {
-	if len(name) > maxPath || needs.Within(name, needs.Volatile...) || needs.Within(a.resolve(name).path, needs.Volatile...) || isScratch(name) || within(name, "/usr") && !within(name, "/usr/local") {
+	if len(name) > maxPath || services.Within(name, services.Volatile...) || services.Within(a.resolve(name).path, services.Volatile...) || isScratch(name) || within(name, "/usr") && !within(name, "/usr/local") {
 		return ""
 	}
 	if text, _ := a.read(name); strings.HasPrefix(text, "#!") || slices.Contains([]string{".php", ".py", ".sh", ".pl", ".rb"}, path.Ext(name)) {

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/writes"
@@ -110,7 +109,7 @@ func (a *audit) checkData(s service) {
 		switch {
 		case p.on != nil && p.on.moves():
 			a.checkOrder(s, what, p)
-		case p.on == nil && a.isShared(p.path), needs.Within(l.dir, a.excluded()...), needs.Within(p.path, a.excluded()...):
+		case p.on == nil && a.isShared(p.path), services.Within(l.dir, a.excluded()...), services.Within(p.path, a.excluded()...):
 		case l.served:
 			if len(mounts) > 0 && !isSystemDir(p.path) && !a.isListed(l.dir) {
 				a.add(a.gapLevel(s), s.Pos, "move the files below "+strings.Join(mounts, " or ")+", or "+addLine(config.SameLine(l.dir)),

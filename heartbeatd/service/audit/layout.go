@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 )
@@ -49,8 +48,8 @@ func (h *Host) Layout(word string) services.Layout {
 		if len(s.stock.Data) > 0 {
 			l.Data, gaps.Data = a.dataDirs(s)
 		}
-		l.Config = slices.DeleteFunc(l.Config, func(p string) bool { return needs.Within(p, l.Data...) })
-		l.Needs = slices.DeleteFunc(a.startFiles(s), func(n needs.Need) bool { return !a.exists(n.Name) })
+		l.Config = slices.DeleteFunc(l.Config, func(p string) bool { return services.Within(p, l.Data...) })
+		l.Needs = slices.DeleteFunc(a.startFiles(s), func(n services.Need) bool { return !a.exists(n.Name) })
 	}
 	if l.PrepareText = a.preparation(s); l.PrepareText != "" {
 		l.Prepare = services.PrepareScript(word)

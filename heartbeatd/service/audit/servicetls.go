@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 )
@@ -141,7 +140,7 @@ func (a *audit) checkCertificates(s service, now time.Time) {
 		if now.After(c.NotAfter) {
 			when = "has expired on"
 		}
-		if now.After(services.RenewalDue(c.NotBefore, c.NotAfter)) && !needs.Within(c.File, a.excluded()...) {
+		if now.After(services.RenewalDue(c.NotBefore, c.NotAfter)) && !services.Within(c.File, a.excluded()...) {
 			a.add(config.Warn, s.Pos, "renew it, reload the service, and run hb apply; if no client verifies it, "+addLine(config.ExcludeLine(c.File)),
 				"the TLS certificate of %s in %s on %s %s %s", s.name(), c.File, a.Name, when, c.NotAfter.UTC().Format(time.DateOnly))
 		}

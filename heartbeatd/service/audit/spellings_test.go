@@ -3,7 +3,7 @@ package audit
 import (
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/config/inventory/spellings"
+	"example.org/classicha.git/heartbeatd/catalog/spellings"
 )
 
 func TestSpellings(t *testing.T) {

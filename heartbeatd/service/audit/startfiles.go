@@ -10,28 +10,28 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 )
 
 // StartFiles returns the keys, certificates and log directories that a service's configuration names, and without which
 // it does not start.
 // A configuration that cannot be read names nothing.
-func (h *Host) StartFiles(word string) []needs.Need {
+func (h *Host) StartFiles(word string) []services.Need {
 	a, s := h.examine(word)
 	return a.startFiles(s)
 }
 
-func (a *audit) startFiles(s service) (list []needs.Need) {
+func (a *audit) startFiles(s service) (list []services.Need) {
 	conf, _ := a.settings(s)
 	var owner unix.Stat_t // PostgreSQL opens its files as the user that owns the instance.
-	add := func(kind needs.Kind, name string) {
-		if path.IsAbs(name) && !strings.Contains(name, "$") && (kind != needs.Directory || s.unit["LogsDirectory"] == "") {
-			list = append(list, needs.Need{Unit: s.name(), Kind: kind, Name: name, UID: owner.Uid, GID: owner.Gid})
+	add := func(kind services.NeedKind, name string) {
+		if path.IsAbs(name) && !strings.Contains(name, "$") && (kind != services.NeedsDirectory || s.unit["LogsDirectory"] == "") {
+			list = append(list, services.Need{Unit: s.name(), Kind: kind, Name: name, UID: owner.Uid, GID: owner.Gid})
 		}
 	}
 	addFiles := func(names ...string) {
 		for _, name := range names {
-			add(needs.File, conf.values[name].value)
+			add(services.NeedsFile, conf.values[name].value)
 		}
 	}
 	switch {
@@ -46,7 +46,7 @@ func (a *audit) startFiles(s service) (list []needs.Need) {
 			}
 			addFiles("hba_file")
 			for dir := range strings.SplitSeq(conf.values["unix_socket_directories"].value, ",") {
-				add(needs.Directory, strings.Trim(dir, `" `))
+				add(services.NeedsDirectory, strings.Trim(dir, `" `))
 			}
 		}
 	case s.is("redis"):
@@ -54,7 +54,7 @@ func (a *audit) startFiles(s service) (list []needs.Need) {
 			addFiles("tls-cert-file", "tls-key-file", "tls-ca-cert-file")
 		}
 		addFiles("aclfile")
-		add(needs.Directory, path.Dir(conf.values["logfile"].value))
+		add(services.NeedsDirectory, path.Dir(conf.values["logfile"].value))
 	case s.is("mariadb"):
 		addFiles("ssl_cert", "ssl_key", "ssl_ca", "file_key_management_filename")
 	case s.is("nginx"), s.is("apache"):
@@ -71,9 +71,9 @@ func (a *audit) startFiles(s service) (list []needs.Need) {
 		})
 		for _, name := range slices.Sorted(maps.Keys(conf.values)) {
 			if strings.HasSuffix(strings.ToLower(conf.values[name].value), "log") {
-				add(needs.Directory, path.Dir(name))
+				add(services.NeedsDirectory, path.Dir(name))
 			} else if !generatedKey.MatchString(name) {
-				add(needs.File, name)
+				add(services.NeedsFile, name)
 			}
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 )
 
 // webRoots returns the document roots and aliases of Apache or nginx, and the directories to which links in them lead.
@@ -44,7 +44,7 @@ func isAlias(directive string) bool { return strings.Contains(strings.ToLower(di
 
 // isScratch reports whether each node fills a directory by itself.
 func isScratch(dir string) bool {
-	return needs.Within(dir, "/var/cache", "/var/log", "/var/lib/letsencrypt")
+	return services.Within(dir, "/var/cache", "/var/log", "/var/lib/letsencrypt")
 }
 
 // linksIn returns the symbolic links among the first entries of a directory, which may have millions of uploads.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/config/inventory/spellings"
+	"example.org/classicha.git/heartbeatd/catalog/spellings"
 )
 
 func TestSpellings(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/network/sockets"
 	"example.org/classicha.git/heartbeatd/node/writes"
 	"example.org/classicha.git/heartbeatd/service/audit"
@@ -116,7 +116,7 @@ func (q TLSQuery) predecessors(presented []Certificate, files []audit.Certificat
 	for _, f := range files {
 		old := Certificate{Name: nameOf(f.Certificate), From: f.NotBefore, Until: f.NotAfter, File: f.File}
 		i := slices.IndexFunc(presented, func(c Certificate) bool { return c.File == "" && c.Name == old.Name && c.Until.After(old.Until) })
-		if i >= 0 && !needs.Within(f.File, q.Exclude...) {
+		if i >= 0 && !services.Within(f.File, q.Exclude...) {
 			old.Port = presented[i].Port
 			list = append(list, old)
 		}

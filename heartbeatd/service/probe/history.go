@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"example.org/classicha.git/heartbeatd/node/recovery"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // history is what the checks of one monitor remember. Only the holder of the monitor's Turn uses it, except for obstacle and recovery.
@@ -19,7 +19,7 @@ type history struct {
 	service identity
 
 	recoveryMu sync.Mutex
-	recovery   recovery.Watch
+	recovery   resource.RecoveryWatch
 }
 
 func (p *Prober) history(t Turn) *history {

@@ -7,7 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
-	"example.org/classicha.git/heartbeatd/node/recovery"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 // recoveryIdle is how long a recovery whose workers sleep still excuses a failed check.
@@ -15,7 +15,7 @@ const recoveryIdle = 15 * time.Second
 
 // allowForRecovery corrects the result of a check if the service is in crash recovery.
 func (p *Prober) allowForRecovery(ctx context.Context, q Question, r Result) Result {
-	var sample recovery.Sample
+	var sample resource.RecoverySample
 	var limit time.Duration
 	if r.Answer != monitor.Good && !judgesRecovery(q, r) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), systemdLag)
@@ -40,11 +40,11 @@ func judgesRecovery(q Question, r Result) bool {
 
 // judgeRecovery answers NotReady for a recovery that makes progress, because a restart would begin it again. It makes a
 // failure of one that has made none for limit, although a check such as pg_isready only warns.
-func (h *history) judgeRecovery(now time.Time, r Result, s recovery.Sample, limit time.Duration) Result {
+func (h *history) judgeRecovery(now time.Time, r Result, s resource.RecoverySample, limit time.Duration) Result {
 	h.recoveryMu.Lock()
 	defer h.recoveryMu.Unlock()
 	if r.Answer == monitor.Good {
-		h.recovery = recovery.Watch{}
+		h.recovery = resource.RecoveryWatch{}
 	}
 	switch failed := r.Answer == monitor.Bad || r.Answer == monitor.Late; {
 	case !h.recovery.Add(now, s):

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
-	"example.org/classicha.git/heartbeatd/node/recovery"
+	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
 func TestRecoveryIsJudgedByItsProgress(t *testing.T) {
@@ -30,7 +30,7 @@ func TestRecoveryIsJudgedByItsProgress(t *testing.T) {
 		{"the next crash", time.Hour, map[int]string{9: "1"}, false, monitor.Bad, monitor.NotReady},
 	} {
 		now = now.Add(step.after)
-		if got := h.judgeRecovery(now, Result{Answer: step.check}, recovery.Sample{IO: step.io, Busy: step.busy}, 15*time.Minute); got.Answer != step.want {
+		if got := h.judgeRecovery(now, Result{Answer: step.check}, resource.RecoverySample{IO: step.io, Busy: step.busy}, 15*time.Minute); got.Answer != step.want {
 			t.Errorf("%s: got %v, want %v", step.name, got.Answer, step.want)
 		}
 	}

@@ -3,8 +3,8 @@ package samefiles
 import (
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/catalog/spellings"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/inventory/spellings"
 	"example.org/classicha.git/heartbeatd/wire/manifest"
 )
 

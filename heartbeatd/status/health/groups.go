@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -136,7 +136,7 @@ func (j *judge) stopped(g cluster.GroupView) {
 
 // awaitsPeer reports whether only a message of a live peer may be missing, as between the stop and the start of a switchover.
 func awaitsPeer(g cluster.GroupView) bool {
-	return g.NotStarted != nil && slices.Contains([]string{notstarted.Pending, notstarted.Owner, notstarted.MissingReport}, g.NotStarted.Reason)
+	return g.NotStarted != nil && slices.Contains([]string{problem.ReasonPending, problem.ReasonOwner, problem.ReasonMissingReport}, g.NotStarted.Reason)
 }
 
 // reportTime is how long a peer may take to report a change.
@@ -146,7 +146,7 @@ func (j *judge) reportTime() time.Duration {
 
 // unfencedOwner returns the silent peer that may still run group g because it has not been fenced, or else "".
 func unfencedOwner(g cluster.GroupView) string {
-	if why := g.NotStarted; why != nil && slices.Contains([]string{notstarted.Fencing, notstarted.FailedFence, notstarted.ConnectedDRBD, notstarted.LostPeer}, why.Reason) {
+	if why := g.NotStarted; why != nil && slices.Contains([]string{problem.ReasonFencing, problem.ReasonFailedFence, problem.ReasonConnectedDRBD, problem.ReasonLostPeer}, why.Reason) {
 		return why.Peer
 	}
 	return ""

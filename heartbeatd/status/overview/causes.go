@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/internal/wording"
@@ -107,9 +106,9 @@ func (f *facts) related(how problem.Relation, cause, p cluster.Problem) bool {
 	case problem.AwaitsFencing:
 		return cause.Subject == f.partner() && f.mirror(p.Subject).AwaitsFencing()
 	case problem.AwaitsNode:
-		return f.recovers(p) || why.Peer == cause.Subject || why.Peer == "" && oneOf(why.Reason, notstarted.Quorum, notstarted.Copy, notstarted.Placement, notstarted.Joining)
+		return f.recovers(p) || why.Peer == cause.Subject || why.Peer == "" && oneOf(why.Reason, problem.ReasonQuorum, problem.ReasonCopy, problem.ReasonPlacement, problem.ReasonJoining)
 	case problem.InMaintenance:
-		return why.Reason == notstarted.Maintenance && cause.Subject == f.Node
+		return why.Reason == problem.ReasonMaintenance && cause.Subject == f.Node
 	case problem.Joining:
 		return len(f.awaitedNodes()) > 0
 	case problem.SameLink:

@@ -7,7 +7,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/proof"
@@ -94,9 +93,9 @@ func (f *facts) groupState(g cluster.GroupView) (state, note string) {
 		return stateDown, "its start failed"
 	case f.has("group_unknown", g.Key):
 		return stateUnknown, f.partner() + " may run it"
-	case oneOf(why.Reason, notstarted.ConnectedDRBD, notstarted.UnmanagedPeer, notstarted.WaitForPeer):
+	case oneOf(why.Reason, problem.ReasonConnectedDRBD, problem.ReasonUnmanagedPeer, problem.ReasonWaitForPeer):
 		return stateUnknown, why.Peer + " may run it"
-	case oneOf(why.Reason, notstarted.Fencing, notstarted.FailedFence, notstarted.LostPeer):
+	case oneOf(why.Reason, problem.ReasonFencing, problem.ReasonFailedFence, problem.ReasonLostPeer):
 		return stateDown, "unless " + why.Peer + " still runs it"
 	case len(f.awaitedNodes()) > 0:
 		return stateDown, "unless " + strings.Join(f.awaitedNodes(), " or ") + " runs it"

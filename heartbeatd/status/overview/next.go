@@ -10,7 +10,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/status/health"
@@ -118,7 +117,7 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 			return f.stepsOf("last_start_failed", p)
 		}
 	case "group_runs_nowhere":
-		if oneOf(notStarted(f.group(p.Subject)).Reason, notstarted.Stopped, notstarted.StartFailed) {
+		if oneOf(notStarted(f.group(p.Subject)).Reason, problem.ReasonStopped, problem.ReasonStartFailed) {
 			return f.stepsOf("stopped_by_operator", p)
 		}
 	case "carrier_lost", "address_lost":
@@ -186,7 +185,7 @@ func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem, usu
 		switch remedy := f.remedy(e); {
 		case problem.Of(e.Kind).Is(problem.Misjudged | problem.StaysOff): // The usual advice would be wrong.
 			return []Step{{Text: f.public(e)}}
-		case notStarted(f.group(e.Subject)).Reason == notstarted.Maintenance:
+		case notStarted(f.group(e.Subject)).Reason == problem.ReasonMaintenance:
 			return f.stepsOf(cluster.KindMaintenance, cluster.Problem{Subject: f.Node})
 		case remedy != "":
 			return []Step{{Text: remedy}}

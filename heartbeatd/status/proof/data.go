@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/cluster"
 )
 
@@ -96,7 +96,7 @@ func further(dirs []string) string {
 	const most = 3
 	var others []string
 	for _, dir := range dirs {
-		if !needs.Within(dir, dirs[0]) && !slices.Contains(others, dir) {
+		if !services.Within(dir, dirs[0]) && !slices.Contains(others, dir) {
 			others = append(others, dir)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 )
@@ -49,7 +48,7 @@ func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 	var g Group
 	var dirs []string
 	data := config.MirroredDirs(resources)
-	lines := slices.DeleteFunc(slices.Clone(p.SyncWrites), func(l config.SyncDir) bool { return !needs.Within(l.Dir, data...) })
+	lines := slices.DeleteFunc(slices.Clone(p.SyncWrites), func(l config.SyncDir) bool { return !services.Within(l.Dir, data...) })
 	for i, s := range resources {
 		if ip := s.VIP.IP; ip.IsValid() && !ip.IsLinkLocalUnicast() && p.Enabled && !slices.Contains(p.Exclude, ip.String()) {
 			g.VIPs = append(g.VIPs, ip)
@@ -61,7 +60,7 @@ func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 		if fs.OwnsDevice() && path.IsAbs(fs.Dir) {
 			p.Moving = append(p.Moving, path.Clean(fs.Dir))
 		}
-		if !path.IsAbs(fs.Dir) || fs.IsBind() && needs.Within(fs.Device, dirs...) {
+		if !path.IsAbs(fs.Dir) || fs.IsBind() && services.Within(fs.Device, dirs...) {
 			continue
 		}
 		fs.Dir = path.Clean(fs.Dir)
@@ -73,7 +72,7 @@ func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 			}
 			p.Synced[fs.Dir] = lines
 		}
-		if synced || (p.Enabled || monitored(i)) && !fs.HasOption("ro") && !fs.IsShared() && !needs.Within(fs.Dir, p.Exclude...) {
+		if synced || (p.Enabled || monitored(i)) && !fs.HasOption("ro") && !fs.IsShared() && !services.Within(fs.Dir, p.Exclude...) {
 			g.Mounts = append(g.Mounts, fs)
 		}
 	}

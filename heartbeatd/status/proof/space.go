@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/internal/wording"
 )
@@ -94,7 +94,7 @@ func (s Space) judge(t *Tracker, p *Probe) finding {
 		unsynced = finding{kind: KindUnsynced, text: fmt.Sprintf("sync_writes is not in effect on %s, so a crash can lose acknowledged writes", t.node), names: s.Unsynced}
 	}
 	switch {
-	case needs.Within(p.Dir, t.Exclude...):
+	case services.Within(p.Dir, t.Exclude...):
 	case s.Outcome == NotMeasured && !t.Enabled: // The monitor of the file system reports why.
 	case s.Outcome == NotMeasured:
 		return found(KindMissing, startTime, "cannot be tested: %s", s.Error)

@@ -6,12 +6,11 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/service/drillstate"
-	"example.org/classicha.git/heartbeatd/service/stamp"
 )
 
 // Conditions can explain a failure for which the service is not to blame.
 type Conditions struct {
-	stamp.Host
+	drillstate.HostStamp
 	Overloaded bool
 }
 
@@ -19,7 +18,7 @@ type Conditions struct {
 func ReadConditions() Conditions {
 	var info unix.Sysinfo_t
 	_ = unix.Sysinfo(&info)
-	return Conditions{stamp.OfHost("/"), float64(info.Loads[0])/(1<<unix.SI_LOAD_SHIFT) > float64(runtime.NumCPU())}
+	return Conditions{drillstate.StampHost("/"), float64(info.Loads[0])/(1<<unix.SI_LOAD_SHIFT) > float64(runtime.NumCPU())}
 }
 
 // Confirm runs a drill that nobody watches. Its failure raises an alert, and so counts only if it has no other explanation.
@@ -34,7 +33,7 @@ func Confirm(run func() drillstate.Result, conditions func() Conditions) drillst
 	}
 	switch after := conditions(); {
 	case r.Fault == drillstate.FileSystem:
-	case after.Host != before.Host || after.Installing:
+	case after.HostStamp != before.HostStamp || after.Installing:
 		r.Outcome, r.Reason = drillstate.Aborted, "the node's packages or files have changed during the drill"
 	case r.Fault == drillstate.Timeout && after.Overloaded:
 		r.Outcome, r.Reason = drillstate.NotRun, "the node is too busy: "+r.Reason

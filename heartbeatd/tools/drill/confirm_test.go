@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/service/drillstate"
-	"example.org/classicha.git/heartbeatd/service/stamp"
 )
 
 func TestOnlyAnUnexplainedFailureCounts(t *testing.T) {
@@ -18,7 +17,7 @@ func TestOnlyAnUnexplainedFailureCounts(t *testing.T) {
 	}{
 		"once":              {results{fail, pass}, Conditions{}, drillstate.Passed},
 		"twice":             {results{fail, fail}, Conditions{Overloaded: true}, drillstate.Failed},
-		"during an upgrade": {results{fail, fail}, Conditions{Host: stamp.Host{Sum: 1}}, drillstate.Aborted},
+		"during an upgrade": {results{fail, fail}, Conditions{HostStamp: drillstate.HostStamp{Sum: 1}}, drillstate.Aborted},
 		"late":              {results{late}, Conditions{}, drillstate.Failed},
 		"late and busy":     {results{late}, Conditions{Overloaded: true}, drillstate.NotRun},
 	} {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/config/inventory/spellings"
+	"example.org/classicha.git/heartbeatd/catalog/spellings"
 )
 
 func TestSpellings(t *testing.T) {

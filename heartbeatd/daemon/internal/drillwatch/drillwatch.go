@@ -13,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/service/drillstate"
-	"example.org/classicha.git/heartbeatd/service/stamp"
 	"example.org/classicha.git/internal/pace"
 )
 
@@ -41,7 +40,7 @@ type Node struct {
 type Watch struct {
 	node     Node
 	requests chan func()
-	host     atomic.Pointer[stamp.Host]
+	host     atomic.Pointer[drillstate.HostStamp]
 
 	// These belong to Run.
 	trackers []*drillstate.Tracker
@@ -69,7 +68,7 @@ func New(c *config.Config, node Node) *Watch {
 		}
 	}
 	w.owners = make([]ownerFacts, len(w.trackers))
-	w.host.Store(&stamp.Host{})
+	w.host.Store(&drillstate.HostStamp{})
 	return w
 }
 
@@ -119,7 +118,7 @@ func (w *Watch) finish(r drillstate.Result) {
 
 func (w *Watch) watchHost(ctx context.Context) {
 	for ; ctx.Err() == nil; pace.Sleep(ctx, stampEvery) {
-		host, _ := stamp.Ask(ctx, w.node.Start) // The zero value is unknown.
+		host, _ := drillstate.AskHostStamp(ctx, w.node.Start) // The zero value is unknown.
 		w.host.Store(&host)
 	}
 }

@@ -13,8 +13,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/syncflags"
+	"example.org/classicha.git/heartbeatd/service/drillstate"
 	"example.org/classicha.git/heartbeatd/service/fsdamage"
-	"example.org/classicha.git/heartbeatd/service/stamp"
 	"example.org/classicha.git/heartbeatd/status/proof"
 	"example.org/classicha.git/internal/mounts"
 )
@@ -93,7 +93,7 @@ func measure(m *mounts.Mount, write bool) proof.Space {
 	if !write {
 		return s
 	}
-	s.Settings = stamp.OfSettings(dir) // The write then commits the journal, so the standby has what the stamp covers.
+	s.Settings = drillstate.StampSettings(dir) // The write then commits the journal, so the standby has what the stamp covers.
 	switch err := writeBlock(dir); {
 	case err == nil, errors.Is(err, unix.ENOTDIR): // A bind mount may be a single file.
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/network/sockets"
@@ -101,24 +100,24 @@ func TestWhatAStandbyLacks(t *testing.T) {
 	if got := missingLibrary(t.Context(), dir+"/unlinked"); !strings.Contains(got, "library libq.so") {
 		t.Errorf("got %q for a missing library", got)
 	}
-	if got := missing(t.Context(), needs.Need{Kind: needs.Directory, Name: "/etc", UID: 65534, GID: 65534}, nil); os.Geteuid() == 0 && !strings.Contains(got, "cannot write") {
+	if got := missing(t.Context(), services.Need{Kind: services.NeedsDirectory, Name: "/etc", UID: 65534, GID: 65534}, nil); os.Geteuid() == 0 && !strings.Contains(got, "cannot write") {
 		t.Errorf("got %q for a directory of root", got)
 	}
-	for need, want := range map[needs.Need]string{
-		{Kind: needs.File, Name: "/etc/passwd", UID: 65534, GID: 65534}:                          "",
-		{Kind: needs.Program, Name: "/usr/bin/env"}:                                              "",
-		{Kind: needs.Program, Name: dir + "/good"}:                                               "",
-		{Kind: needs.Program, Name: "sh"}:                                                        "",
-		{Kind: needs.Program, Name: dir + "/mirror/run"}:                                         "",
-		{Kind: needs.Program, Name: dir + "/current/run"}:                                        "",
-		{Kind: needs.Argument, Name: "/absent/output.db"}:                                        "",
-		{Kind: needs.User, Name: "root"}:                                                         "",
-		{Kind: needs.Program, Name: dir + "/orphan"}:                                             "program /absent/python3",
-		{Kind: needs.Program, Name: dir + "/plain"}:                                              "not executable",
-		{Kind: needs.Program, Name: dir + "/dangling"}:                                           "dangling",
-		{Kind: needs.Argument, Name: "/absent/app.py"}:                                           "program /absent/app.py",
-		{Kind: needs.File, Name: "/absent/env"}:                                                  "file /absent/env",
-		{Kind: needs.User, Name: "no-such-user"}:                                                 "user no-such-user",
+	for need, want := range map[services.Need]string{
+		{Kind: services.NeedsFile, Name: "/etc/passwd", UID: 65534, GID: 65534}:                  "",
+		{Kind: services.NeedsProgram, Name: "/usr/bin/env"}:                                      "",
+		{Kind: services.NeedsProgram, Name: dir + "/good"}:                                       "",
+		{Kind: services.NeedsProgram, Name: "sh"}:                                                "",
+		{Kind: services.NeedsProgram, Name: dir + "/mirror/run"}:                                 "",
+		{Kind: services.NeedsProgram, Name: dir + "/current/run"}:                                "",
+		{Kind: services.NeedsArgument, Name: "/absent/output.db"}:                                "",
+		{Kind: services.NeedsUser, Name: "root"}:                                                 "",
+		{Kind: services.NeedsProgram, Name: dir + "/orphan"}:                                     "program /absent/python3",
+		{Kind: services.NeedsProgram, Name: dir + "/plain"}:                                      "not executable",
+		{Kind: services.NeedsProgram, Name: dir + "/dangling"}:                                   "dangling",
+		{Kind: services.NeedsArgument, Name: "/absent/app.py"}:                                   "program /absent/app.py",
+		{Kind: services.NeedsFile, Name: "/absent/env"}:                                          "file /absent/env",
+		{Kind: services.NeedsUser, Name: "no-such-user"}:                                         "user no-such-user",
 		versionedPrograms(services.Find("postgresql"), []string{"postgresql@7-main.service"})[0]: "/usr/lib/postgresql/7/bin/postgres",
 	} {
 		if got := missing(t.Context(), need, []string{dir + "/mirror"}); (got == "") != (want == "") || !strings.Contains(got, want) {

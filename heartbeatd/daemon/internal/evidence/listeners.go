@@ -13,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/network/sockets"
-	"example.org/classicha.git/heartbeatd/node/recovery"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/status/proof"
 	"example.org/classicha.git/internal/proc"
@@ -74,12 +73,12 @@ func (o *owners) add(s catalog.Spec, units []string) {
 	switch row := services.Find(cmp.Or(s.StockUnit, s.Name)); {
 	case row != nil && row.Name == "nfs": // The ports of its helpers are random, and version 4 does not use them.
 		o.ports = append(o.ports, nfsPort)
-	case s.Name == catalog.Compose, len(units) > 0 && len(recovery.Processes(engineClients, units)) > 0:
-		pids, o.complete = recovery.Processes(portHolders, nil), false
+	case s.Name == catalog.Compose, len(units) > 0 && len(resource.Processes(engineClients, units)) > 0:
+		pids, o.complete = resource.Processes(portHolders, nil), false
 	case len(units) > 0:
-		pids = recovery.Processes(".*", units)
+		pids = resource.Processes(".*", units)
 	case row != nil && row.Process != "":
-		pids = recovery.Processes(row.Process, nil)
+		pids = resource.Processes(row.Process, nil)
 	}
 	o.complete = o.complete && len(pids) > 0
 	for _, pid := range pids {

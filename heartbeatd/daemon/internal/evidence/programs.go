@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/service/audit"
@@ -43,15 +42,15 @@ func (h *Host) Lacks(ctx context.Context, r resource.Resource) string {
 		return ""
 	}
 	list := versionedPrograms(services.Find(cmp.Or(s.StockUnit, s.Name)), units)
-	shown, _ := proc.Output(ctx, systemdLimit, "systemctl", append([]string{"show", "-p", needs.Properties + ",LoadState", "--"}, units...)...)
+	shown, _ := proc.Output(ctx, systemdLimit, "systemctl", append([]string{"show", "-p", services.NeedProperties + ",LoadState", "--"}, units...)...)
 	var own audit.Unit // The resource's unit comes after its parts.
 	for i, block := range strings.SplitN(shown, "\n\n", len(units)) {
-		list = append(list, needs.Parse(units[i], strings.Split(block, "\n"))...)
+		list = append(list, services.ParseNeeds(units[i], strings.Split(block, "\n"))...)
 		own = audit.ParseUnit(block)
 	}
 	host := audit.Host{Show: func(string) audit.Unit { return own }}
 	list = append(list, host.StartFiles(r.Word)...)
-	provided := slices.Concat(needs.Volatile, h.plan.Exclude)
+	provided := slices.Concat(services.Volatile, h.plan.Exclude)
 	for _, g := range h.groups {
 		for _, other := range g.Resources {
 			if dir := other.Spec().FS.Dir; dir != "" {
@@ -77,7 +76,7 @@ func brokenDrbdadm(ctx context.Context) string {
 }
 
 // versionedPrograms returns the servers that a wrapper such as pg_ctlcluster would start. An instance begins with its version.
-func versionedPrograms(row *services.Service, units []string) (list []needs.Need) {
+func versionedPrograms(row *services.Service, units []string) (list []services.Need) {
 	if row == nil || row.Programs == "" {
 		return nil
 	}
@@ -92,18 +91,18 @@ func versionedPrograms(row *services.Service, units []string) (list []needs.Need
 		} else if installed, _ := filepath.Glob(program); slices.ContainsFunc(installed, func(p string) bool { return missingProgram(p, nil) == "" }) {
 			continue
 		}
-		list = append(list, needs.Need{Unit: unit, Kind: needs.Program, Name: program})
+		list = append(list, services.Need{Unit: unit, Kind: services.NeedsProgram, Name: program})
 	}
 	return list
 }
 
 // missing describes a need that is not met. The groups provide what lies in the given directories.
-func missing(ctx context.Context, need needs.Need, provided []string) string {
+func missing(ctx context.Context, need services.Need, provided []string) string {
 	what := string(need.Kind) + " " + need.Name
 	switch {
-	case need.Kind == needs.User, need.Kind == needs.Group:
+	case need.Kind == services.NeedsUser, need.Kind == services.NeedsGroup:
 		database := "passwd"
-		if need.Kind == needs.Group {
+		if need.Kind == services.NeedsGroup {
 			database = "group"
 		}
 		const notFound = 2
@@ -112,9 +111,9 @@ func missing(ctx context.Context, need needs.Need, provided []string) string {
 		}
 	case leadsInto(need.Name, provided), need.MayBeAbsent():
 		return ""
-	case need.Kind == needs.Program:
+	case need.Kind == services.NeedsProgram:
 		lack := missingProgram(need.Name, provided)
-		if lack == "" && needs.Within(need.Name, "/usr/bin", "/usr/sbin", "/usr/lib") { // Other programs may have a library path of their own.
+		if lack == "" && services.Within(need.Name, "/usr/bin", "/usr/sbin", "/usr/lib") { // Other programs may have a library path of their own.
 			lack = missingLibrary(ctx, need.Name)
 		}
 		return lack
@@ -122,7 +121,7 @@ func missing(ctx context.Context, need needs.Need, provided []string) string {
 		if _, err := os.Stat(need.Name); !errors.Is(err, fs.ErrNotExist) {
 			return missingAccess(ctx, need)
 		}
-		if need.Kind == needs.Argument {
+		if need.Kind == services.NeedsArgument {
 			what = "program " + need.Name
 		}
 	}
@@ -139,12 +138,12 @@ func missingLibrary(ctx context.Context, program string) string {
 	return ""
 }
 
-func missingAccess(ctx context.Context, need needs.Need) string {
+func missingAccess(ctx context.Context, need services.Need) string {
 	if need.UID == 0 {
 		return ""
 	}
 	access := "read"
-	if need.Kind == needs.Directory {
+	if need.Kind == services.NeedsDirectory {
 		access = "write"
 	}
 	denied, _ := proc.Output(ctx, systemdLimit, "setpriv", fmt.Sprint("--reuid=", need.UID), fmt.Sprint("--regid=", need.GID), "--init-groups",
@@ -177,7 +176,7 @@ func missingProgram(name string, provided []string) string {
 // leadsInto reports whether a path lies in one of the directories, also through symbolic links that dangle.
 func leadsInto(name string, dirs []string) bool {
 	for links := 0; links < 40 && filepath.IsAbs(name); links++ {
-		if needs.Within(name, dirs...) {
+		if services.Within(name, dirs...) {
 			return true
 		}
 		link := name

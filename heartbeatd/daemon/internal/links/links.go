@@ -18,8 +18,8 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
 	"example.org/classicha.git/heartbeatd/network/media"
 	"example.org/classicha.git/heartbeatd/network/tickle"
-	"example.org/classicha.git/heartbeatd/node/mediaspec"
 	"example.org/classicha.git/heartbeatd/node/state"
+	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/heartbeatd/wire/seal"
 	"example.org/classicha.git/internal/hlog"
@@ -62,7 +62,7 @@ func (s *Set) Media() []media.Medium { return s.media }
 // network is retried instead. After a restart in place no error is fatal, because groups may be running.
 func (s *Set) Open() error {
 	for _, spec := range s.Conf.HA.Media {
-		m, err := s.NewMedium(mediaspec.Of(spec, s.Log.Log))
+		m, err := s.NewMedium(sysenv.MediaSpec(spec, s.Log.Log))
 		if err == nil {
 			err = m.Persist(s.receive)
 		}
@@ -100,7 +100,7 @@ func (s *Set) Try(next []config.MediaSpec) error {
 		if slices.ContainsFunc(s.Conf.HA.Media, is) {
 			continue
 		}
-		m, err := s.NewMedium(mediaspec.Of(spec, func(hlog.Level, string) {}))
+		m, err := s.NewMedium(sysenv.MediaSpec(spec, func(hlog.Level, string) {}))
 		if err == nil {
 			err = m.Open(func(media.Packet) {})
 			_ = m.Close()

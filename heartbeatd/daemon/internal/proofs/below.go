@@ -5,12 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/catalog/needs"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/service/audit"
-	"example.org/classicha.git/heartbeatd/service/stamp"
+	"example.org/classicha.git/heartbeatd/service/drillstate"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/wording"
 )
@@ -27,10 +26,12 @@ func (s *Prober) watchBelowMounts(node string, groups []resource.Group, exclude 
 			}
 		}
 	}
-	dirs := slices.DeleteFunc(slices.Clone(all), func(dir string) bool { return needs.Within(path.Dir(dir), all...) || needs.Within(dir, exclude...) })
+	dirs := slices.DeleteFunc(slices.Clone(all), func(dir string) bool {
+		return services.Within(path.Dir(dir), all...) || services.Within(dir, exclude...)
+	})
 	found := map[string]string{}
 	for ok := len(dirs) > 0; ok; ok = pace.Sleep(s.Loop.Context(), belowInterval) {
-		packages, busy := stamp.Packages("/")
+		packages, busy := drillstate.Packages("/")
 		if busy {
 			continue
 		}

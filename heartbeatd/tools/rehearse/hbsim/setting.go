@@ -7,7 +7,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon"
 	"example.org/classicha.git/heartbeatd/fencing/watchdog"
-	"example.org/classicha.git/heartbeatd/node/pausable"
+	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/heartbeatd/status/timeline"
 	"example.org/classicha.git/heartbeatd/tools/rehearse"
@@ -23,7 +23,7 @@ func setting(c *config.Config, dir string, past []*timeline.Episode) rehearse.Se
 		s.Watchdog = time.Duration(watchdog.Timeout(watchdog.Deadtime(c))) * time.Second
 	}
 	if s.Config.PauseWithoutQuorum {
-		s.Pausable = pausable.Groups(context.Background(), c, dir)
+		s.Pausable = resource.PausableGroups(context.Background(), c, dir)
 	}
 	return s
 }

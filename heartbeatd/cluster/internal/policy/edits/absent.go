@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
@@ -64,7 +62,7 @@ func (ap *Applier) Troubles() (list []model.Trouble) {
 		case h.Reason != "":
 			t.Critical, t.Text = true, fmt.Sprintf("group %s is incomplete on %s", model.WithoutParameters(group.Label()), ap.cfg.Node)
 			t = t.Quote(": ", h.Reason).Advise(problem.InBrackets, "fix that, then run hb cleanup")
-		case b.Blocks() && b.Reason != notstarted.Joining && b.Reason != notstarted.MissingReport:
+		case b.Blocks() && b.Reason != problem.ReasonJoining && b.Reason != problem.ReasonMissingReport:
 			word := model.WithoutParameters(group.Resources[withheld[0].Resource])
 			t.Text = fmt.Sprintf("%s is not started on %s: %s", word, ap.cfg.Node, ap.gate.ExplainAs(ap.cfg.Node, g, b).Text)
 		case ap.clock.Now.Sub(model.Later(h.CompletingSince, ap.clock.Started)) > completionLimit:

@@ -27,8 +27,6 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/holdings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
@@ -41,6 +39,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Policy is what this package needs of policy.Policy, which documents the methods.
@@ -115,8 +114,8 @@ func (t *Gate) Blocker(g int) Blocker {
 	}
 	b := t.groupBlocker(g)
 	// Without quorum a lost peer is never fenced or taken for down, so the lack of quorum is the better explanation.
-	if (!b.Blocks() || b.Reason == notstarted.LostPeer) && !t.votes.MayStart() {
-		return Blocker{Reason: notstarted.Quorum, Peer: b.Peer}
+	if (!b.Blocks() || b.Reason == problem.ReasonLostPeer) && !t.votes.MayStart() {
+		return Blocker{Reason: problem.ReasonQuorum, Peer: b.Peer}
 	}
 	return b
 }
@@ -125,11 +124,11 @@ func (t *Gate) Blocker(g int) Blocker {
 func (t *Gate) refusal() Blocker {
 	switch {
 	case t.life.Withdrawn != "":
-		return Blocker{Reason: notstarted.NameConflict}
+		return Blocker{Reason: problem.ReasonNameConflict}
 	case t.life.Stopping():
-		return Blocker{Reason: notstarted.Shutdown}
+		return Blocker{Reason: problem.ReasonShutdown}
 	case t.life.InMaintenance():
-		return Blocker{Reason: notstarted.Maintenance}
+		return Blocker{Reason: problem.ReasonMaintenance}
 	}
 	return Blocker{}
 }
@@ -143,7 +142,7 @@ func (t *Gate) groupBlocker(g int) Blocker {
 	if b := t.LineBlocker(g); b.Blocks() || t.groups.Here[g].State.Runs() {
 		return b
 	}
-	if admitted, _, b := t.Divide(g); len(admitted) == 0 || b.Reason != notstarted.OtherLine {
+	if admitted, _, b := t.Divide(g); len(admitted) == 0 || b.Reason != problem.ReasonOtherLine {
 		return b
 	}
 	return Blocker{}
@@ -158,13 +157,13 @@ func (t *Gate) LineBlocker(g int) Blocker {
 	case t.groups.Here[g].State == model.GroupRunning:
 		return Blocker{}
 	case !t.life.Joined:
-		return Blocker{Reason: notstarted.Joining}
+		return Blocker{Reason: problem.ReasonJoining}
 	case !t.policy.Permits(g):
-		return Blocker{Reason: notstarted.Placement}
+		return Blocker{Reason: problem.ReasonPlacement}
 	case t.storage.CopyObstacle(g) != "", t.storage.LeftToPeer(g) != "":
-		return Blocker{Reason: notstarted.Copy, Peer: t.roster.Other()}
+		return Blocker{Reason: problem.ReasonCopy, Peer: t.roster.Other()}
 	case t.storage.AwaitsCopyReport(g):
-		return Blocker{Reason: notstarted.MissingReport, Peer: t.roster.Other()}
+		return Blocker{Reason: problem.ReasonMissingReport, Peer: t.roster.Other()}
 	}
 	for _, p := range t.roster.Others {
 		awaited := len(t.roster.Nodes) == 2 && t.cfg.PerGroup && t.failover.Awaits(p) && t.roster.Allowed(p, g) // This applies after a reload too.
@@ -179,28 +178,28 @@ func (t *Gate) LineBlocker(g int) Blocker {
 func (t *Gate) peerReason(p *roster.Peer, g int) Reason {
 	switch state := p.State(); {
 	case state.Dead() && t.failover.Awaits(p):
-		return notstarted.WaitForPeer
+		return problem.ReasonWaitForPeer
 	case p.Unmanaged():
-		return notstarted.UnmanagedPeer
+		return problem.ReasonUnmanagedPeer
 	case p.Fence() != nil && p.Fence().Failed:
-		return notstarted.FailedFence
+		return problem.ReasonFailedFence
 	case p.Fence() != nil && p.Fence().Spared:
-		return notstarted.ConnectedDRBD
+		return problem.ReasonConnectedDRBD
 	case p.Fence() != nil:
-		return notstarted.Fencing
+		return problem.ReasonFencing
 	case state.Dead():
-		return notstarted.LostPeer
+		return problem.ReasonLostPeer
 	case state == member.Stopping:
-		return notstarted.StoppingPeer
+		return problem.ReasonStoppingPeer
 	case p.Unclean.Classes != model.HoldNone:
-		return notstarted.RestartedPeer
+		return problem.ReasonRestartedPeer
 	case p.HasReported():
-		return notstarted.Owner
+		return problem.ReasonOwner
 	}
 	if !t.policy.SendsReports() && t.cfg.Groups[g].Home == p.Name {
-		return notstarted.Owner
+		return problem.ReasonOwner
 	}
-	return notstarted.MissingReport
+	return problem.ReasonMissingReport
 }
 
 // Start queues the start of groups. Nothing else acquires a group. done is called with the groups whose scripts have
@@ -269,7 +268,7 @@ func (t *Gate) lingersElsewhere(g int) bool {
 // OwesStart reports whether the start of a group that no peer claims is deferred.
 func (t *Gate) OwesStart() bool {
 	return slices.ContainsFunc(t.groups.Deferred(), func(g int) bool {
-		lasting := []Reason{notstarted.Owner, notstarted.OtherLine, notstarted.UnmanagedPeer, notstarted.StoppedLine, notstarted.ParkedPeer}
+		lasting := []Reason{problem.ReasonOwner, problem.ReasonOtherLine, problem.ReasonUnmanagedPeer, problem.ReasonStoppedLine, problem.ReasonParkedPeer}
 		return !slices.Contains(lasting, t.groupBlocker(g).Reason)
 	})
 }
@@ -277,11 +276,11 @@ func (t *Gate) OwesStart() bool {
 // stoppedBlocker is the rule "stopped" of the gate.
 func (t *Gate) stoppedBlocker(g int) Blocker {
 	if t.groups.StaysStopped(g) {
-		return Blocker{notstarted.StoppedLine, t.groups.Disabler(g)}
+		return Blocker{problem.ReasonStoppedLine, t.groups.Disabler(g)}
 	}
 	for _, p := range t.roster.Others {
 		if t.cfg.Groups[g].ListedIn(p.Stopped.Parked) && p.Stays() && !t.groups.Here[g].State.Runs() {
-			return Blocker{notstarted.ParkedPeer, p}
+			return Blocker{problem.ReasonParkedPeer, p}
 		}
 	}
 	return Blocker{}

@@ -10,7 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -24,15 +24,15 @@ func TestQueuedStart(t *testing.T) {
 		effect string
 	}{
 		"nothing":                {func(rig) {}, "", "runs"},
-		"a clone":                {func(r rig) { r.Life.Withdrawn = "clone" }, notstarted.NameConflict, "dropped"},
-		"shutdown":               {func(r rig) { r.Life.Phase = lifecycle.Releasing }, notstarted.Shutdown, "dropped"},
-		"maintenance":            {func(r rig) { r.Life.Maintenance.Since = r.Clock.Now }, notstarted.Maintenance, "dropped"},
-		"a stopped line":         {func(r rig) { r.Config.Groups[0].Disabled = true }, notstarted.StoppedLine, "deferred"},
-		"not joined":             {func(r rig) { r.Life.Joined = false }, notstarted.Joining, "deferred"},
-		"no quorum":              {func(r rig) { r.Config.Quorum.Policy = quorum.Stop; r.Wait(time.Minute) }, notstarted.Quorum, "waits"},
-		"the peer holds it":      {func(r rig) { r.PeerHolds = true }, notstarted.Owner, "deferred"},
-		"the peer is lost":       {lost, notstarted.LostPeer, "deferred"},
-		"its fencing has failed": {func(r rig) { lost(r); r.Peer.RequestFence(r.Clock.Now).Failed = true }, notstarted.FailedFence, "deferred"},
+		"a clone":                {func(r rig) { r.Life.Withdrawn = "clone" }, problem.ReasonNameConflict, "dropped"},
+		"shutdown":               {func(r rig) { r.Life.Phase = lifecycle.Releasing }, problem.ReasonShutdown, "dropped"},
+		"maintenance":            {func(r rig) { r.Life.Maintenance.Since = r.Clock.Now }, problem.ReasonMaintenance, "dropped"},
+		"a stopped line":         {func(r rig) { r.Config.Groups[0].Disabled = true }, problem.ReasonStoppedLine, "deferred"},
+		"not joined":             {func(r rig) { r.Life.Joined = false }, problem.ReasonJoining, "deferred"},
+		"no quorum":              {func(r rig) { r.Config.Quorum.Policy = quorum.Stop; r.Wait(time.Minute) }, problem.ReasonQuorum, "waits"},
+		"the peer holds it":      {func(r rig) { r.PeerHolds = true }, problem.ReasonOwner, "deferred"},
+		"the peer is lost":       {lost, problem.ReasonLostPeer, "deferred"},
+		"its fencing has failed": {func(r rig) { lost(r); r.Peer.RequestFence(r.Clock.Now).Failed = true }, problem.ReasonFailedFence, "deferred"},
 		"it is fenced":           {func(r rig) { lost(r); r.Peer.Apply(member.ConfirmedDown) }, "", "runs"},
 	} {
 		r := coretest.New(2)

@@ -4,15 +4,13 @@ import (
 	"cmp"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
-
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
-// Reason is the value of cluster.NotStartedView.Reason. Package notstarted lists the values.
+// Reason is the value of cluster.NotStartedView.Reason. Package problem lists the values.
 type Reason string
 
 const (
@@ -24,19 +22,19 @@ const (
 // WhyNot returns why group g, which does not run here, is not being started here. There is always a reason.
 func (t *Gate) WhyNot(g int) Blocker {
 	b, failed := t.Blocker(g), t.groups.Here[g].State == model.GroupFailed
-	if b.Reason == notstarted.MissingReport && !t.groups.Here[g].Deferred && !t.LineBlocker(g).Blocks() {
+	if b.Reason == problem.ReasonMissingReport && !t.groups.Here[g].Deferred && !t.LineBlocker(g).Blocks() {
 		b = Blocker{} // The peer has not been asked about the resources.
 	}
 	switch {
-	case failed && (!b.Blocks() || b.Reason == notstarted.Owner):
-		return Blocker{Reason: notstarted.StartFailed}
+	case failed && (!b.Blocks() || b.Reason == problem.ReasonOwner):
+		return Blocker{Reason: problem.ReasonStartFailed}
 	case b.Blocks():
 		return b
 	}
 	if w, _ := t.policy.Owner(g); w == model.Ours && !t.groups.Jobs.Pending(g) && !t.groups.IsNew(g) {
-		return Blocker{Reason: notstarted.Stopped}
+		return Blocker{Reason: problem.ReasonStopped}
 	}
-	return Blocker{Reason: notstarted.Pending}
+	return Blocker{Reason: problem.ReasonPending}
 }
 
 // Objection returns a sentence about the first of the groups whose start would be deferred, or "" if there is none.
@@ -53,15 +51,15 @@ func (t *Gate) Objection(groups []int) string {
 func (t *Gate) Explain(g int, b Blocker) string { return t.ExplainAs(arbiter.ThisNode, g, b).Text }
 
 var remedies = map[Reason]string{
-	notstarted.Maintenance: `run "hb maint off" to end it`,
-	notstarted.StoppedLine: `"hb start" starts it`,
-	notstarted.StartFailed: `fix the cause, then run "hb takeover"`,
-	notstarted.Stopped:     `"ResourceManager takegroup" starts it`,
+	problem.ReasonMaintenance: `run "hb maint off" to end it`,
+	problem.ReasonStoppedLine: `"hb start" starts it`,
+	problem.ReasonStartFailed: `fix the cause, then run "hb takeover"`,
+	problem.ReasonStopped:     `"ResourceManager takegroup" starts it`,
 }
 
 // ExplainAs is like Explain, but refers to this node by the name self.
 func (t *Gate) ExplainAs(self string, g int, b Blocker) model.Trouble {
-	if b.Reason == notstarted.Copy {
+	if b.Reason == problem.ReasonCopy {
 		if resource := t.storage.LeftToPeer(g); resource != "" && t.storage.CopyObstacle(g) == "" {
 			return model.Trouble{Text: arbiter.Ceded.On(self).AboutMirror(b.Peer.Name, resource)}
 		}
@@ -72,27 +70,27 @@ func (t *Gate) ExplainAs(self string, g int, b Blocker) model.Trouble {
 
 func (t *Gate) fact(self string, g int, b Blocker) string {
 	switch b.Reason {
-	case notstarted.NameConflict:
+	case problem.ReasonNameConflict:
 		return t.life.Withdrawn
-	case notstarted.Shutdown:
+	case problem.ReasonShutdown:
 		return "heartbeat is stopping on " + self
-	case notstarted.Maintenance:
+	case problem.ReasonMaintenance:
 		return self + " is in maintenance mode"
-	case notstarted.StoppedLine:
+	case problem.ReasonStoppedLine:
 		return "it is stopped on purpose by a line in haext.cf on " + b.Peer.Name
-	case notstarted.ParkedPeer:
+	case problem.ReasonParkedPeer:
 		return b.Peer.Name + " has not confirmed that nothing of it was started there by hand while it was stopped"
-	case notstarted.Joining:
+	case problem.ReasonJoining:
 		return self + " waits for the other nodes, until initdead expires at the latest"
-	case notstarted.Placement:
+	case problem.ReasonPlacement:
 		return "a prefer line in haext.cf does not allow it on " + self
-	case notstarted.Quorum:
+	case problem.ReasonQuorum:
 		return t.explainQuorum(self)
-	case notstarted.StartFailed:
+	case problem.ReasonStartFailed:
 		return "its last start on " + self + " failed"
-	case notstarted.Stopped:
+	case problem.ReasonStopped:
 		return self + " holds it, but it was stopped"
-	case notstarted.Pending:
+	case problem.ReasonPending:
 		return "the nodes have not yet agreed which of them starts it"
 	}
 	return t.explainPeer(self, g, b.Reason, b.Peer)
@@ -113,28 +111,28 @@ func (t *Gate) explainQuorum(self string) string {
 func (t *Gate) explainPeer(self string, g int, reason Reason, p *roster.Peer) string {
 	mayRun := p.Name + " may still run it"
 	switch reason {
-	case notstarted.WaitForPeer:
+	case problem.ReasonWaitForPeer:
 		if t.cfg.WaitForPeer == 0 {
 			return mayRun + ": it seems to use another secret"
 		}
 		return p.Name + " has not been heard since " + self + " started (wait_for_peer)"
-	case notstarted.UnmanagedPeer:
+	case problem.ReasonUnmanagedPeer:
 		return "heartbeat was stopped on " + p.Name + " in maintenance mode, and the group may run there"
-	case notstarted.Fencing:
+	case problem.ReasonFencing:
 		return mayRun + " and is being fenced"
-	case notstarted.FailedFence:
+	case problem.ReasonFailedFence:
 		return mayRun + " and could not be fenced; fencing is being retried"
-	case notstarted.ConnectedDRBD:
+	case problem.ReasonConnectedDRBD:
 		return mayRun + ": it sends no heartbeats, but is not fenced because its drbdd is still connected"
-	case notstarted.LostPeer:
+	case problem.ReasonLostPeer:
 		return mayRun + ": " + cmp.Or(t.failover.Evidence(p).Decide().Reason.On(self).About(p.Name), "it is dead, but the failover has not been decided yet")
-	case notstarted.StoppingPeer:
+	case problem.ReasonStoppingPeer:
 		return p.Name + " is shutting down and has not yet released its groups"
-	case notstarted.RestartedPeer:
+	case problem.ReasonRestartedPeer:
 		return mayRun + ": it restarted without a clean shutdown"
-	case notstarted.OtherLine:
+	case problem.ReasonOtherLine:
 		return mayRun + " under a different haresources (make the files equal, and reload all nodes)"
-	case notstarted.MissingReport:
+	case problem.ReasonMissingReport:
 		return p.Name + " has not reported whether it runs the group"
 	}
 	if t.roster.ReportedState(p, g) == model.GroupFailed {

@@ -3,11 +3,10 @@ package gate
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/holdings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Divide splits the resources of group g that do not run at the first one that must not start now.
@@ -38,17 +37,17 @@ func (t *Gate) additionBlocker(g int) Blocker {
 	}
 	switch {
 	case !t.life.Joined:
-		return Blocker{Reason: notstarted.Joining}
+		return Blocker{Reason: problem.ReasonJoining}
 	case !t.votes.MayStart():
-		return Blocker{Reason: notstarted.Quorum}
+		return Blocker{Reason: problem.ReasonQuorum}
 	}
 	for _, p := range t.roster.Others {
 		if p.Stays() && p.Heartbeatd && p.Report.At.IsZero() {
-			return Blocker{notstarted.MissingReport, p}
+			return Blocker{problem.ReasonMissingReport, p}
 		}
 	}
 	if !t.policy.Holds(g) {
-		return Blocker{Reason: notstarted.Pending}
+		return Blocker{Reason: problem.ReasonPending}
 	}
 	return Blocker{}
 }
@@ -64,16 +63,16 @@ func (t *Gate) resourceBlocker(g int, a plan.Absent) Blocker {
 		case p.RunsNothing():
 		case p.Unmanaged():
 			if slices.Contains(p.Report.LeftRunning, id) {
-				return Blocker{notstarted.UnmanagedPeer, p}
+				return Blocker{problem.ReasonUnmanagedPeer, p}
 			}
 		case !p.Alive():
 			if t.groups.Here[g].State.Runs() || p.Report.Differs(settings.SameResources) { // Otherwise the policy knows enough from the lines.
 				return Blocker{t.peerReason(p, g), p}
 			}
 		case answer == holdings.Awaited:
-			return Blocker{notstarted.MissingReport, p}
+			return Blocker{problem.ReasonMissingReport, p}
 		case answer == holdings.Claimed, answer == holdings.Unsupported && a.Origin == plan.Foreign && p.Report.Runs == "":
-			return Blocker{notstarted.OtherLine, p}
+			return Blocker{problem.ReasonOtherLine, p}
 		}
 	}
 	return Blocker{}

@@ -3,7 +3,7 @@ package gate
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/notstarted"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // IsOurs reports that no other node has the group or is about to get it.
@@ -16,11 +16,11 @@ func (t *Gate) IsOurs(g int) bool {
 // may be serving it does the same harm as starting it a second time.
 func (t *Gate) ServingHold(g int) string {
 	switch t.refusal().Reason {
-	case notstarted.NameConflict:
+	case problem.ReasonNameConflict:
 		return "another machine has this node's name"
-	case notstarted.Shutdown:
+	case problem.ReasonShutdown:
 		return "heartbeat is stopping"
-	case notstarted.Maintenance:
+	case problem.ReasonMaintenance:
 		return "the node is in maintenance mode"
 	}
 	if !t.life.Joined {
@@ -47,5 +47,5 @@ func (t *Gate) ServingHold(g int) string {
 // if p holds only other groups of its class, is stopping, or is lost and needs no fencing.
 func (t *Gate) outranks(p *roster.Peer, g int) bool {
 	reason := t.peerReason(p, g)
-	return (reason == notstarted.Owner || reason == notstarted.StoppingPeer || reason == notstarted.LostPeer) && t.IsOurs(g)
+	return (reason == problem.ReasonOwner || reason == problem.ReasonStoppingPeer || reason == problem.ReasonLostPeer) && t.IsOurs(g)
 }
