@@ -3,51 +3,12 @@ package cluster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // Action is something the daemon must do. Actions are carried out in order.
 type Action interface{ action() }
-
-// Level is a severity word of the original's log.
-type Level model.Level
-
-const (
-	Debug  = Level(model.Debug)
-	Info   = Level(model.Info)
-	Notice = Level(model.Notice)
-	Warn   = Level(model.Warn)
-	Error  = Level(model.Error)
-	Crit   = Level(model.Crit)
-)
-
-// JobKind says what a Run action does with its groups.
-type JobKind model.JobKind
-
-const (
-	Acquire = JobKind(model.Acquire) // start each group, left to right; running ones are left alone
-	Release = JobKind(model.Release) // stop each group, right to left, without asking whether it runs
-	Restore = JobKind(model.Restore) // start the addresses again that a running group has lost
-	Adapt   = JobKind(model.Adapt)   // stop what haresources no longer has, and start what it has more in these running groups
-	Restart = JobKind(model.Restart) // in one running group: stop the resources from Run.From on, right to left, and start them again
-)
-
-func (k JobKind) String() string { return model.JobKind(k).String() }
-
-// GroupState is what a node knows about one of its groups.
-type GroupState model.GroupState
-
-const (
-	GroupStopped  = GroupState(model.GroupStopped)
-	GroupStarting = GroupState(model.GroupStarting)
-	GroupRunning  = GroupState(model.GroupRunning)
-	GroupStopping = GroupState(model.GroupStopping)
-	GroupFailed   = GroupState(model.GroupFailed) // could not be started here and was given up
-	GroupStuck    = GroupState(model.GroupStuck)  // could not be stopped here: it may still run
-)
-
-func (s GroupState) String() string { return model.GroupState(s).String() }
 
 type (
 	// Send puts one signed frame on every medium. Line is the form for serial lines.
@@ -64,7 +25,7 @@ type (
 
 	// Log writes one line. Source is the program it speaks for when not heartbeat (ipfail).
 	Log struct {
-		Level  Level
+		Level  model.Level
 		Source string
 		Text   string
 	}
@@ -78,16 +39,16 @@ type (
 	// Run starts a job; JobDone ends it. A group is in at most one running job.
 	Run struct {
 		Job    uint64
-		Kind   JobKind
+		Kind   model.JobKind
 		Groups []int
-		Taking bool         // a takeover: the scripts' log says "Taking over resource group"
-		Direct bool         // a standby: there the original starts ResourceManager itself, not through harc
-		From   int          // Restart: the first resource of the group
-		Keep   []int        // Acquire: groups of which stays what was started, if the rest cannot be
-		Kill   []int        // monitors with the option kill whose resource has failed
-		Start  []int        // Adapt: These resources of the group are started. If there are none, the removed resources are stopped.
-		Absent []ResourceAt // These resources do not run, and must be left alone.
-		More   bool         // With Taking, further jobs of this failover are queued.
+		Taking bool               // a takeover: the scripts' log says "Taking over resource group"
+		Direct bool               // a standby: there the original starts ResourceManager itself, not through harc
+		From   int                // Restart: the first resource of the group
+		Keep   []int              // Acquire: groups of which stays what was started, if the rest cannot be
+		Kill   []int              // monitors with the option kill whose resource has failed
+		Start  []int              // Adapt: These resources of the group are started. If there are none, the removed resources are stopped.
+		Absent []model.ResourceAt // These resources do not run, and must be left alone.
+		More   bool               // With Taking, further jobs of this failover are queued.
 
 		// KillAfter has, by monitor, how long the stop of its resource may take. It includes the monitors of Kill.
 		KillAfter map[int]time.Duration
@@ -158,11 +119,11 @@ type (
 	// Exit ends the daemon after a graceful stop. In maintenance Left is what the next start has to know.
 	Exit struct {
 		Code int
-		Left *Saved
+		Left *model.Saved
 	}
 
 	// Reexec executes the program again. Kept resources go on running.
-	Reexec struct{ Saved Saved }
+	Reexec struct{ Saved model.Saved }
 
 	// Answer ends an AskClient.
 	Answer struct {

@@ -3,19 +3,7 @@ package cluster
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/lostaddr"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-)
-
-// Place is the state of the interface that had a missing address.
-type Place lostaddr.Place
-
-// The states, from the best to the worst.
-const (
-	PlaceReady = Place(lostaddr.PlaceReady) // up, with the machine's own address, if it had one
-	PlaceBare  = Place(lostaddr.PlaceBare)  // up, but its own address is missing too: the network is being started
-	PlaceDown  = Place(lostaddr.PlaceDown)  // down or gone
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Addresses tells which service addresses of a running group are on no interface any more. The
@@ -23,7 +11,7 @@ const (
 type Addresses struct {
 	Group   int
 	Missing []string // none: all are there again
-	Place   Place
+	Place   model.Place
 	Routes  []string // words of IPsrcaddr and Route resources that have stopped
 }
 
@@ -32,7 +20,7 @@ func (Addresses) event() {}
 // Carriers reports what lacks carrier on this node. It replaces the previous report. Until the first one, the node
 // sends nothing about carrier to its peers.
 type Carriers struct {
-	Lost  []LostCarrier
+	Lost  []model.LostCarrier
 	Links []string // heartbeat links of ha.cf
 	// Replication lists the groups whose DRBD replication uses an interface without carrier. DRBD itself reports such
 	// a connection as established until its own timeout expires.
@@ -41,9 +29,6 @@ type Carriers struct {
 }
 
 func (Carriers) event() {}
-
-// LostCarrier is a virtual IP whose interface has no carrier, is down or does not exist.
-type LostCarrier = carrier.LostCarrier
 
 func (n *Node) setCarriers(ev Carriers) {
 	n.carriers.Set(ev.Lost, ev.Links, ev.Replication)
@@ -56,7 +41,7 @@ func (n *Node) setCarriers(ev Carriers) {
 }
 
 // VirtualIPs lists the address resources whose address is on an interface of this host, whoever has put it there.
-type VirtualIPs struct{ Present []ResourceAt }
+type VirtualIPs struct{ Present []model.ResourceAt }
 
 func (VirtualIPs) event() {}
 

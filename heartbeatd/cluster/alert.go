@@ -3,36 +3,15 @@ package cluster
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file connects the node with package notify, which decides which alerts it sends.
 
-// AlertEvent is a kind of change that is worth a message.
-type AlertEvent notify.AlertEvent
-
-const (
-	AlertNodeDead       AlertEvent = AlertEvent(notify.NodeDead) // or heartbeat was stopped there
-	AlertNodeBack       AlertEvent = AlertEvent(notify.NodeBack) // after a node_dead
-	AlertMoved          AlertEvent = AlertEvent(notify.Moved)    // a group, From one node To another
-	AlertFailed         AlertEvent = AlertEvent(notify.Failed)   // a group, or a Resource of it
-	AlertWell           AlertEvent = AlertEvent(notify.Well)     // after a failed
-	AlertResetDone      AlertEvent = "reset_done"
-	AlertResetFailed    AlertEvent = "reset_failed"
-	AlertLinkFaulty     AlertEvent = AlertEvent(notify.LinkFaulty)
-	AlertLinkWell       AlertEvent = AlertEvent(notify.LinkWell)
-	AlertSplit          AlertEvent = AlertEvent(notify.Split) // a partition that has ended: both sides may have run the same groups
-	AlertDrift          AlertEvent = AlertEvent(notify.Drift) // files differ between the nodes
-	AlertWitnessLost    AlertEvent = AlertEvent(notify.WitnessLost)
-	AlertWitnessBack    AlertEvent = AlertEvent(notify.WitnessBack)
-	AlertMaintenanceOn  AlertEvent = "maintenance_on"
-	AlertMaintenanceOff AlertEvent = "maintenance_off"
-)
-
 // Alert tells people of a change. Nothing waits for it.
 type Alert struct {
-	Event    AlertEvent
+	Event    model.AlertEvent
 	Node     string // whom it is about
 	Group    string // its key
 	Resource string // its word in haresources, or a link
@@ -40,14 +19,14 @@ type Alert struct {
 	Reason   string // a sentence for people; it stands alone
 	// Kind and Severity are set if the alert is about a Problem of the health verdict.
 	Kind, Severity string
-	GroupName      string // the name of Group, or its key if it has none; set by GroupNames.Alert
+	GroupName      string // the name of Group, or its key if it has none; set by Named
 }
 
 func (Alert) action() {}
 
 // alert sends an alert, unless another node that notices the same change sends it.
 func (n *Node) alert(a Alert) {
-	n.alerts.Raise(n.alertSnapshot(), notify.Alert{Event: notify.AlertEvent(a.Event), Node: a.Node, Group: a.Group, Resource: a.Resource, From: a.From, To: a.To, Reason: a.Reason})
+	n.alerts.Raise(n.alertSnapshot(), notify.Alert{Event: a.Event, Node: a.Node, Group: a.Group, Resource: a.Resource, From: a.From, To: a.To, Reason: a.Reason})
 }
 
 func (n *Node) alertTimers() {

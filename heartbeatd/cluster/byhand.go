@@ -3,9 +3,9 @@ package cluster
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file answers who wants to start or stop a group without asking the cluster:
@@ -42,10 +42,10 @@ func (n *Node) byHand(ev ByHand) {
 		answer(HandUnmanaged, "")
 	case len(ev.Groups) == 0:
 		answer(HandDone, "")
-	case ev.Kind == Release && ev.From == FromRC:
+	case ev.Kind == model.Release && ev.From == FromRC:
 		n.log.Infof("a script in rc.d requested a stop of %s: ignored, because heartbeat decides when to stop the group", name)
 		answer(HandDone, "")
-	case ev.Kind == Release && ev.From == FromJob:
+	case ev.Kind == model.Release && ev.From == FromJob:
 		// It makes room for what is being started; a job never waits for a later one.
 		if n.groups.Jobs.Has(ev.Groups) {
 			answer(HandDone, "")
@@ -57,19 +57,19 @@ func (n *Node) byHand(ev ByHand) {
 	case n.life.InMaintenance() && within:
 		n.log.Infof("a script requested to %s %s: ignored, because this node is in maintenance mode", ev.Kind, name)
 		answer(HandDone, "")
-	case n.life.JobsSuspended() && (ev.Kind == Release || w != model.Theirs):
+	case n.life.JobsSuspended() && (ev.Kind == model.Release || w != model.Theirs):
 		answer(HandUnmanaged, "") // who types that works on it
-	case n.life.Stopping() && ev.Kind == Release:
+	case n.life.Stopping() && ev.Kind == model.Release:
 		answer(HandBusy, "") // it is released, and then nobody answers
 	case n.life.Stopping():
 		answer(HandRefused, "heartbeat is shutting down and is stopping all groups")
-	case ev.Kind == Acquire && w == model.Theirs:
+	case ev.Kind == model.Acquire && w == model.Theirs:
 		answer(HandRefused, "group "+name+" is owned by "+owner+": to switch it over, run hb takeover on this node or hb standby on the owner")
 	case within && (w == model.Unsettled || n.groups.AllRun(ev.Groups)):
 		answer(HandDone, "") // what has to be done is being done, or is done
 	case w == model.Unsettled || !n.groups.JobsAllow(ev.Groups...) && !within:
 		answer(HandBusy, "")
-	case ev.Kind == Acquire && !within && n.gate.Objection(ev.Groups) != "":
+	case ev.Kind == model.Acquire && !within && n.gate.Objection(ev.Groups) != "":
 		answer(HandRefused, n.gate.Objection(ev.Groups))
 	default:
 		n.queueByHand(ev, within)
@@ -81,14 +81,14 @@ func (n *Node) queueByHand(ev ByHand, within bool) {
 	done := func(v Verdict) { n.do(ByHandDone{ID: ev.ID, Verdict: v, Exit: n.groups.Jobs.Exit}) }
 	lost := false // the groups went elsewhere before its turn came
 	ended := func(failed []int) {
-		if ev.Kind == Acquire {
+		if ev.Kind == model.Acquire {
 			n.policy.StartEnded(failed)
 		} else if len(failed) == 0 {
 			n.groups.StoppedByHand(ev.Groups)
 		}
 		switch {
 		case within:
-		case lost, ev.Kind == Acquire && slices.ContainsFunc(ev.Groups, func(g int) bool { return n.groups.Here[g].State == model.GroupStopped }): // The gate has closed meanwhile.
+		case lost, ev.Kind == model.Acquire && slices.ContainsFunc(ev.Groups, func(g int) bool { return n.groups.Here[g].State == model.GroupStopped }): // The gate has closed meanwhile.
 			done(HandBusy)
 		case len(failed) > 0, n.groups.Jobs.Exit != 0: // or it runs in part
 			done(HandFailed)
@@ -96,7 +96,7 @@ func (n *Node) queueByHand(ev ByHand, within bool) {
 			done(HandDone)
 		}
 	}
-	if ev.Kind == Acquire {
+	if ev.Kind == model.Acquire {
 		if !within {
 			n.groups.TrustOperator(ev.Groups)
 		}
@@ -106,7 +106,7 @@ func (n *Node) queueByHand(ev ByHand, within bool) {
 			return !lost
 		})
 	} else {
-		n.groups.Submit(groups.Job{Kind: model.JobKind(ev.Kind), Groups: ev.Groups, Done: ended}) // The operator also means a disabled group.
+		n.groups.Submit(groups.Job{Kind: ev.Kind, Groups: ev.Groups, Done: ended}) // The operator also means a disabled group.
 	}
 	if within {
 		done(HandDone)

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // checking enables checkInvariants. Only tests set it.
@@ -99,7 +99,7 @@ func checkAction(n *Node, a Action) error {
 		if n.life.JobsSuspended() {
 			return fmt.Errorf("a job of the kind %s is started in maintenance mode", a.Kind)
 		}
-		if a.Kind == Acquire && (n.gate.Refuses() || !n.votes.MayStart()) {
+		if a.Kind == model.Acquire && (n.gate.Refuses() || !n.votes.MayStart()) {
 			return fmt.Errorf("groups %v are started on a node that is stopping, withdrawn or without quorum", a.Groups)
 		}
 	}

@@ -3,8 +3,8 @@ package cluster
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/apiclient"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/ipfail"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -72,7 +72,7 @@ func (n *Node) ipfailJoin() {
 		return
 	}
 	if n.cfg.AutoFailback == model.FailbackLegacy || n.cfg.NoResources || len(n.roster.Nodes) != 2 {
-		n.do(Log{Level: Info, Source: ipfail.Name, Text: "ipfail is disabled: it needs two nodes, resources, and auto_failback on or off"})
+		n.do(Log{Level: model.Info, Source: ipfail.Name, Text: "ipfail is disabled: it needs two nodes, resources, and auto_failback on or off"})
 		n.cfg.DisableIpfail()
 		return
 	}

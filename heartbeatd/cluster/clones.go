@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/clone"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -34,13 +35,13 @@ func (n *Node) screenClones(link, src string, m *message.Message) (handled bool)
 }
 
 // cloneTroubles reports each name that is used by two machines.
-func (n *Node) cloneTroubles() []Trouble {
+func (n *Node) cloneTroubles() []problem.Trouble {
 	if n.life.Withdrawn != "" {
-		return []Trouble{{Kind: clone.KindDuplicate, Subject: n.cfg.Node, Critical: true, Text: n.life.Withdrawn}}
+		return []problem.Trouble{{Kind: clone.KindDuplicate, Subject: n.cfg.Node, Critical: true, Text: n.life.Withdrawn}}
 	}
-	list := model.Map(n.clones.Troubles(), exportTrouble)
-	if n.roster.Partner() != nil && !slices.ContainsFunc(list, func(t Trouble) bool { return t.Subject == n.cfg.Node }) {
-		list = append(list, model.Map(n.witness.CloneTroubles(), exportTrouble)...)
+	list := slices.Clone(n.clones.Troubles())
+	if n.roster.Partner() != nil && !slices.ContainsFunc(list, func(t problem.Trouble) bool { return t.Subject == n.cfg.Node }) {
+		list = append(list, n.witness.CloneTroubles()...)
 	}
 	return list
 }
@@ -61,7 +62,7 @@ func (n *Node) restartAbove(generation uint64, p *roster.Peer) {
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.log.Infof("Performing heartbeat restart exec.")
-	n.do(Reexec{Saved: Saved{Services: model.Map(n.services.Save(), exportService), Maintenance: Maintenance(n.life.Maintenance), UsedGeneration: generation}})
+	n.do(Reexec{Saved: model.Saved{Services: n.services.Save(), Maintenance: n.life.Maintenance, UsedGeneration: generation}})
 }
 
 // withdraw yields a node name that is in use. This machine stops its groups, starts and fences nothing, and sends only the messages

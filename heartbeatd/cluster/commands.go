@@ -6,10 +6,8 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
-
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -79,12 +77,9 @@ type (
 	// CleanupDone answers a Cleanup.
 	CleanupDone struct {
 		ID        uint64
-		Forgotten []Forgotten
+		Forgotten []model.Forgotten
 		Unknown   bool // there is no such resource
 	}
-
-	// Forgotten is what a Cleanup has found of one resource on one node.
-	Forgotten model.Forgotten
 )
 
 func (Cleanup) event()      {}
@@ -94,7 +89,7 @@ func (n *Node) cleanup(ev Cleanup) {
 	words := cleanupWords(n.cfg, n.cfg.Secrets.Resolve(ev.Resource))
 	done := CleanupDone{ID: ev.ID, Unknown: len(words) == 0}
 	for _, word := range words {
-		done.Forgotten = append(done.Forgotten, model.Map(n.forgetEverywhere(word), exportForgotten)...)
+		done.Forgotten = append(done.Forgotten, n.forgetEverywhere(word)...)
 	}
 	n.do(done)
 }
@@ -106,11 +101,7 @@ func cleanupWords(c *settings.Config, typed string) (words []string) {
 	if typed == "" || slices.ContainsFunc(c.Groups, func(g model.Group) bool { return slices.ContainsFunc(g.Resources, meant) }) {
 		words = []string{typed}
 	}
-	groups := model.Map(c.Groups, func(g model.Group) config.Group {
-		resources := model.Map(g.Resources, func(word string) config.Resource { return config.Resource{Raw: word} })
-		return config.Group{Name: g.Name, Home: g.Home, Key: g.Key, Resources: resources}
-	})
-	if i, err := config.FindGroup(groups, typed); err == nil && (words == nil || c.Groups[i].Name == typed) {
+	if i, err := model.FindGroup(c.Groups, typed); err == nil && (words == nil || c.Groups[i].Name == typed) {
 		words = append(words, slices.DeleteFunc(slices.Clone(c.Groups[i].Resources), meant)...)
 	}
 	return words

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/tests/kit/seeds"
 )
 
@@ -34,7 +34,7 @@ func TestMutationsAtCommonBoot(t *testing.T) {
 // bootTogether starts the cluster of a seed without any fault and tells what is not where it belongs.
 func bootTogether(seed uint64, m mutation.Rule) (wrong []string) {
 	w := calmWorld(seed, m, 80*time.Millisecond)
-	w.base.AutoFailback, w.base.Initdead = FailbackOff, 15*time.Second
+	w.base.AutoFailback, w.base.Initdead = model.FailbackOff, 15*time.Second
 	for _, n := range w.nodes {
 		w.After(w.Between(0, 3*time.Second), n.powerOn)
 	}

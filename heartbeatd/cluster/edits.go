@@ -5,9 +5,8 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/policy/edits"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
@@ -62,7 +61,7 @@ func (n *Node) EditState() plan.State {
 
 // recallDead takes over which peers were dead before a reload. A node that is added to a cluster of one has never had
 // a group, so it is neither awaited nor fenced.
-func (n *Node) recallDead(s Saved) {
+func (n *Node) recallDead(s model.Saved) {
 	for _, p := range n.roster.Others {
 		switch lost := slices.Contains(s.Lost, p.Name); {
 		case s.Single, slices.Contains(s.Down, p.Name) && (!lost || !n.cfg.Fencing):
@@ -73,27 +72,9 @@ func (n *Node) recallDead(s Saved) {
 	}
 }
 
-// KindCompleting is the problem of a group whose new resources are about to run.
-const KindCompleting = edits.KindCompleting
-
 func (n *Node) exchangeHoldings() {
 	if !n.life.Exiting {
 		n.holdings.Update(n.groups.EditIsOpen(), n.edits.OwnHoldings)
 		n.drainLoop()
 	}
-}
-
-// includes reports whether the node may run something of group g. An earlier release has saved only keys, so a key that
-// is unknown now may stand for any line.
-func (l *LeftRunning) includes(layout *model.Layout, g int, here model.GroupState) bool {
-	group := &layout.Groups[g]
-	switch {
-	case slices.Contains(l.Groups, group.Key):
-		return true
-	case here.Runs():
-		return false
-	case l.Resources == nil:
-		return slices.ContainsFunc(l.Groups, func(key string) bool { return layout.GroupIndex(key) < 0 })
-	}
-	return slices.ContainsFunc(group.IDs, func(id string) bool { return slices.Contains(l.Resources, id) })
 }

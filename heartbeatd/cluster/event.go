@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -45,7 +46,7 @@ type (
 	NewKeys struct{ Keys *message.Keys }
 
 	// Standby is hb_standby through the control socket.
-	Standby struct{ Class Class }
+	Standby struct{ Class model.Class }
 
 	// Load is the text of /proc/loadavg for the ld field.
 	Load struct{ Text string }
@@ -53,7 +54,7 @@ type (
 	// GroupChanged tells that a running job has begun or ended one group.
 	GroupChanged struct {
 		Group int
-		State GroupState
+		State model.GroupState
 	}
 
 	// JobDone ends a Run action. Failed lists groups that could not be started (they
@@ -76,7 +77,7 @@ type (
 	// ByHand is "ResourceManager takegroup" or "givegroup"; ByHandDone answers it.
 	ByHand struct {
 		ID     uint64
-		Kind   JobKind
+		Kind   model.JobKind
 		Groups []int
 		From   Caller
 	}

@@ -5,8 +5,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/clone"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -44,14 +45,14 @@ func (f facts) Restarting(g int) (monitor int, ok bool) {
 	return 0, false
 }
 
-func (f facts) MirrorConnected() bool         { return f.n.storage.MirrorConnected() }
-func (f facts) Running(g int) bool            { return f.n.groups.Here[g].State == model.GroupRunning }
-func (f facts) Stopped(g int) bool            { return f.n.groups.Here[g].State == model.GroupStopped }
-func (f facts) MayRun(g int) bool             { return f.n.groups.MayRun(g) }
-func (f facts) Together(g int) []int          { return f.n.policy.Together(g) }
-func (f facts) Barred(g int) bool             { return f.n.services.Barred(g) }
-func (f facts) Unreachable(r ResourceAt) bool { return f.n.carriers.Unreachable(r) }
-func (f facts) Absent(r ResourceAt) bool      { return f.n.groups.Here[r.Group].Lacks(r.Resource) }
+func (f facts) MirrorConnected() bool               { return f.n.storage.MirrorConnected() }
+func (f facts) Running(g int) bool                  { return f.n.groups.Here[g].State == model.GroupRunning }
+func (f facts) Stopped(g int) bool                  { return f.n.groups.Here[g].State == model.GroupStopped }
+func (f facts) MayRun(g int) bool                   { return f.n.groups.MayRun(g) }
+func (f facts) Together(g int) []int                { return f.n.policy.Together(g) }
+func (f facts) Barred(g int) bool                   { return f.n.services.Barred(g) }
+func (f facts) Unreachable(r model.ResourceAt) bool { return f.n.carriers.Unreachable(r) }
+func (f facts) Absent(r model.ResourceAt) bool      { return f.n.groups.Here[r.Group].Lacks(r.Resource) }
 
 func (f facts) FailedEverywhere(g int) bool {
 	return f.n.groups.Here[g].State == model.GroupFailed && f.n.reports.ActivePeer(g) == nil
@@ -80,7 +81,7 @@ func (f facts) Proved(node int) bool       { return f.n.roster.Nodes[node].Prove
 func (f facts) Generation(node int) uint64 { return f.n.roster.Nodes[node].Generation() }
 func (f facts) SendsAlerts(node int) bool  { return f.n.roster.Nodes[node].Report.SendsAlerts }
 
-func (f facts) Reported(node int) []model.Trouble {
+func (f facts) Reported(node int) []problem.Trouble {
 	return slices.Clone(f.n.roster.Nodes[node].Report.Troubles)
 }
 

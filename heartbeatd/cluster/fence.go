@@ -3,9 +3,9 @@ package cluster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -78,14 +78,14 @@ func (n *Node) viewFencing(v *View) {
 		}
 		v.Nodes[i].FencedBy = by.Name
 		if p.Alive() && !p.FencePending() {
-			v.addTrouble(Trouble{Node: p.Name, Kind: "node_being_fenced", Subject: p.Name,
+			v.addTrouble(problem.Trouble{Node: p.Name, Kind: "node_being_fenced", Subject: p.Name,
 				Text: p.Name + " is being fenced by " + by.Name + ": no group is switched over to it until the fencing has ended"})
 		}
 	}
 }
 
 // addTrouble shows a problem on this node only.
-func (v *View) addTrouble(t Trouble) {
+func (v *View) addTrouble(t problem.Trouble) {
 	v.Troubles, v.Warnings = append(v.Troubles, t), append(v.Warnings, t.Text)
 }
 
@@ -119,15 +119,12 @@ func (n *Node) declareOff(node string) {
 	n.failover.ConfirmOff(p)
 }
 
-// WaitForever is wait_for_peer forever, and more than any other time.
-const WaitForever = settings.WaitForever
-
 func (n *Node) viewPeerWait(v *View) {
 	for _, p := range n.roster.Others {
 		if p.Status != model.StatusDead || !n.failover.Awaits(p) {
 			continue
 		}
 		idle := len(n.groups.InState(model.GroupStopped)) > 0
-		v.addTrouble(Trouble{Node: p.Name, Kind: "waiting_for_peer", Subject: p.Name, Text: n.failover.WaitText(p, "on "+n.cfg.Node), Critical: idle && len(n.roster.Nodes) == 2}.advise(v.advice(p)))
+		v.addTrouble(problem.Trouble{Node: p.Name, Kind: "waiting_for_peer", Subject: p.Name, Text: n.failover.WaitText(p, "on "+n.cfg.Node), Critical: idle && len(n.roster.Nodes) == 2}.Advise(problem.AfterSemicolon, v.advice(p)))
 	}
 }

@@ -6,11 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
@@ -27,7 +26,7 @@ func (n *Node) viewPicture(v *View) {
 			g.FailedOn = slices.Clone(n.groups.Here[i].FailedOn)
 		}
 		if g.State == model.GroupFailed.String() && len(g.FailedOn) > 0 {
-			v.Warn(KindGroupFailed, g.Key, "group "+g.Label()+" runs nowhere: it could not be started on "+strings.Join(g.FailedOn, " and "))
+			v.Warn(model.KindGroupFailed, g.Key, "group "+g.Label()+" runs nowhere: it could not be started on "+strings.Join(g.FailedOn, " and "))
 		}
 	}
 	n.viewLeft(v)
@@ -37,10 +36,10 @@ func (n *Node) viewPicture(v *View) {
 	n.viewEvidence(v)
 	n.viewUnchecked(v)
 	n.viewVirtualIPs(v)
-	v.Mirrors = model.Map(slices.Concat(n.storage.Mirrors, n.storage.Unassigned), exportMirror)
-	v.Checks = model.Map(n.services.View(), exportCheck)
+	v.Mirrors = slices.Concat(n.storage.Mirrors, n.storage.Unassigned)
+	v.Checks = n.services.View()
 	unreported := func(g int) bool { return v.Groups[g].Assumed || v.Groups[g].Owner == "" }
-	for _, t := range model.Map(append(n.ails(), append(n.storage.Mirrors.Of(n.cfg.Layout, unreported), n.storage.UnreportedUnassigned()...).LostRedundancy(n.cfg.Layout)...), exportTrouble) {
+	for _, t := range append(n.ails(), append(n.storage.Mirrors.Of(n.cfg.Layout, unreported), n.storage.UnreportedUnassigned()...).LostRedundancy(n.cfg.Layout)...) {
 		t = n.withAdvice(v, t)
 		t.Node = n.cfg.Node
 		v.Troubles = append(v.Troubles, t)
@@ -52,11 +51,11 @@ func (n *Node) viewPicture(v *View) {
 		}
 		for _, t := range n.storage.CurrentTroubles(p) {
 			t.Node, t.Relayed = p.Name, p.Report.SendsAlerts && t.Kind != ""
-			v.Troubles = append(v.Troubles, Trouble(t))
+			v.Troubles = append(v.Troubles, t)
 			v.Warnings = append(v.Warnings, p.Name+": "+t.Text)
 		}
 		for _, d := range p.Report.Differences {
-			v.addTrouble(Trouble(n.reports.DriftTrouble(p, d)))
+			v.addTrouble(n.reports.DriftTrouble(p, d))
 		}
 	}
 }
@@ -97,26 +96,9 @@ func (n *Node) viewDaemonReports(v *View) {
 	}
 }
 
-// CheckResult sums up the monitors of a running group. It is empty if the group does not run, or if its node runs a
-// release that does not report the result.
-type CheckResult = supervise.CheckResult
-
-// The results, from the best to the worst.
-const (
-	CheckNone     = supervise.CheckNone // the group has no monitor
-	CheckPassed   = supervise.CheckPassed
-	CheckPending  = supervise.CheckPending  // no check has passed since the start, or a service is recovering
-	CheckUnknown  = supervise.CheckUnknown  // a check cannot tell, or is not run
-	CheckRetrying = supervise.CheckRetrying // the last check failed, but not often enough to act
-	CheckFailed   = supervise.CheckFailed
-)
-
-// KindRecovering is the kind of the problem of a service that accepts no clients, but must not be restarted.
-const KindRecovering = supervise.KindRecovering
-
 // Recovering reports whether a service of a running group has that problem. The group's Check is then CheckPending.
 func (v *View) Recovering(g GroupView) bool {
-	return g.Check == CheckPending && slices.ContainsFunc(v.Troubles, func(t Trouble) bool { return t.Kind == KindRecovering && t.Subject == g.Key })
+	return g.Check == model.CheckPending && slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == model.KindRecovering && t.Subject == g.Key })
 }
 
 func (n *Node) viewEvidence(v *View) {
@@ -131,13 +113,13 @@ func (n *Node) viewEvidence(v *View) {
 		if owner == nil || g.State != model.GroupRunning.String() {
 			continue
 		}
-		switch monitored := own != "" && own.At(i) != CheckNone; {
+		switch monitored := own != "" && own.At(i) != model.CheckNone; {
 		case !monitored:
-			g.Check = CheckNone
+			g.Check = model.CheckNone
 		case owner == n.roster.Self:
 			g.Check = own.At(i)
 		case g.Assumed:
-			g.Check = CheckUnknown
+			g.Check = model.CheckUnknown
 		default:
 			g.Check = n.services.Results(owner.Index).At(i)
 		}
@@ -242,9 +224,6 @@ type NotStartedView struct {
 	Fact   string `json:"fact,omitempty"`
 	Remedy string `json:"remedy,omitempty"`
 }
-
-// ReasonResuming is the reason of a group whose stopped line is gone, while the nodes check that none of them runs it.
-const ReasonResuming = problem.ReasonParkedPeer
 
 // viewNotStarted adds the reason to each group that the View shows as running nowhere.
 func (n *Node) viewNotStarted(v *View) {

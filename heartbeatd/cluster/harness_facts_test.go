@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -140,7 +141,7 @@ func (m *machine) viewFacts() []fact {
 	}
 	for _, c := range v.Checks {
 		add(struct {
-			cluster.CheckView
+			model.CheckView
 			Failing bool
 		}{c, c.Failing()}, "", "check")
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -54,12 +55,12 @@ func (m *machine) noteHoldings(msg *message.Message) {
 	case "shutdone":
 		clear(m.running)
 	case "resource":
-		class, _ := cluster.ParseClass(msg.Get("rsc_hold"))
+		class, _ := model.ParseClass(msg.Get("rsc_hold"))
 		named, byGroup := msg.Lookup("hbd_groups")
 		for _, g := range m.files.Groups {
-			holds := class&cluster.HoldForeign != 0
+			holds := class&model.HoldForeign != 0
 			if g.Home == m.name {
-				holds = class&cluster.HoldLocal != 0
+				holds = class&model.HoldLocal != 0
 			}
 			if byGroup {
 				holds = slices.Contains(strings.Fields(named), g.Home+"/"+g.Key)

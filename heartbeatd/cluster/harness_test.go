@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/tests/kit/coretrace"
@@ -116,7 +117,7 @@ func (h *harness) machine(name string) *machine {
 }
 
 // addMachine adds a machine that is powered off.
-func (h *harness) addMachine(name string, cfg cluster.Config) *machine {
+func (h *harness) addMachine(name string, cfg model.Config) *machine {
 	m := &machine{h: h, name: name, files: cfg, generation: 7, running: map[string]bool{}, checks: map[string]string{}}
 	m.files.Groups, m.files.Monitors = slices.Clone(cfg.Groups), slices.Clone(cfg.Monitors)
 	m.address = netip.AddrFrom4([4]byte{10, 0, 0, byte(len(h.machines) + 1)})

@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/failedops"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
@@ -58,7 +57,7 @@ func (n *Node) runJob(j *groups.Job) {
 	if p := n.roster.Partner(); p != nil && j.Kind == model.Acquire {
 		n.votes.Of(p).StartedAfter(p.LastReceived())
 	}
-	run := Run{Job: j.ID, Kind: JobKind(j.Kind), Groups: j.Groups, Taking: j.Failover, Direct: j.Direct, From: j.From, Only: j.Only,
+	run := Run{Job: j.ID, Kind: j.Kind, Groups: j.Groups, Taking: j.Failover, Direct: j.Direct, From: j.From, Only: j.Only,
 		Kill: n.services.Killable(j.Groups), Start: j.Start, Absent: n.groups.AbsentIn(j.Groups)}
 	if j.Kind == model.Acquire {
 		run.More = j.Failover && n.groups.Independent() && slices.ContainsFunc(n.groups.Jobs.Queue, func(q *groups.Job) bool { return q.Failover })
@@ -113,7 +112,7 @@ func (n *Node) jobDone(ev JobDone) {
 }
 
 // initHere takes over the groups that run already.
-func (n *Node) initHere(saved Saved) {
+func (n *Node) initHere(saved model.Saved) {
 	for i, g := range n.cfg.Groups {
 		var line plan.LineState
 		if saved.Lines != nil {
@@ -124,7 +123,7 @@ func (n *Node) initHere(saved Saved) {
 		} else if line.Stopped {
 			n.groups.StoppedByHand([]int{i})
 		}
-		if !importSaved(saved).Runs(i, g.Key) || n.cfg.NoResources {
+		if !saved.Runs(i, g.Key) || n.cfg.NoResources {
 			continue
 		}
 		n.groups.Here[i].RecallRunning(slices.Clone(line.Absent))
@@ -137,29 +136,23 @@ func (n *Node) initHere(saved Saved) {
 }
 
 // savedStuck is what initHere has to be told of failed stops.
-func (n *Node) savedStuck() (list []SavedStuck) {
+func (n *Node) savedStuck() (list []model.SavedStuck) {
 	if n.cfg.Mutated(mutation.ForgetStuck) {
 		return nil
 	}
 	for _, g := range n.groups.InState(model.GroupStuck) {
-		list = append(list, SavedStuck{Group: n.cfg.Groups[g].Key, Time: n.groups.Here[g].Failed.At, Reason: n.groups.Here[g].Reason})
+		list = append(list, model.SavedStuck{Group: n.cfg.Groups[g].Key, Time: n.groups.Here[g].Failed.At, Reason: n.groups.Here[g].Reason})
 	}
 	return list
 }
 
 // initInterrupted marks the groups of Saved.Interrupted. A failed stop is the more specific state, and stays.
-func (n *Node) initInterrupted(saved Saved) {
+func (n *Node) initInterrupted(saved model.Saved) {
 	for g, group := range n.cfg.Groups {
 		if h := &n.groups.Here[g]; h.State == model.GroupRunning && slices.Contains(saved.Interrupted, group.Key) {
 			h.RecallInterrupted()
 		}
 	}
-}
-
-// SavedFailedStop is a failed stop that is still reported after a restart in place.
-type SavedFailedStop struct {
-	Node string
-	SavedStuck
 }
 
 // noteStarts records the results of the starts in a job that has ended.
@@ -205,18 +198,15 @@ func (n *Node) fencingEndsStops(m *message.Message) {
 
 func (n *Node) viewFailedStops(v *View) {
 	failures, troubles := n.failedOps.Stops()
-	v.Failures = append(v.Failures, model.Map(failures, exportFailure)...)
+	v.Failures = append(v.Failures, failures...)
 	for _, t := range troubles {
-		v.addTrouble(Trouble(t))
+		v.addTrouble(t)
 	}
 }
 
-// FailureView is the last failure of a group or of a monitored resource on a node, while it counts.
-type FailureView failedops.FailureView
-
 // failures is what failed, of a view that has the groups and the checks.
-func (n *Node) failures(v *View) []FailureView {
-	list := []FailureView{}
+func (n *Node) failures(v *View) []model.FailureView {
+	list := []model.FailureView{}
 	for i, g := range v.Groups {
 		nodes, op := g.FailedOn, "start"
 		switch {
@@ -226,7 +216,7 @@ func (n *Node) failures(v *View) []FailureView {
 			nodes = []string{cmp.Or(g.Owner, n.cfg.Node)}
 		}
 		for _, name := range nodes {
-			f := FailureView{Node: name, Group: g.Key, Op: op}
+			f := model.FailureView{Node: name, Group: g.Key, Op: op}
 			if name == n.cfg.Node {
 				f.Time, f.Reason = n.groups.Here[i].Failed.At, n.groups.Here[i].Failed.Reason
 			}
@@ -235,7 +225,7 @@ func (n *Node) failures(v *View) []FailureView {
 	}
 	for _, c := range v.Checks {
 		if c.FailCount > 0 || c.Failing() {
-			list = append(list, FailureView{Time: c.Failed, Node: c.Node, Group: c.Group, Resource: c.Resource, Op: "monitor", Reason: c.Reason})
+			list = append(list, model.FailureView{Time: c.Failed, Node: c.Node, Group: c.Group, Resource: c.Resource, Op: "monitor", Reason: c.Reason})
 		}
 	}
 	return list

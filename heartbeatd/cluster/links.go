@@ -4,25 +4,19 @@ import (
 	"net/netip"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/encryption"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/linkhealth"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/silence"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 // This file connects the node with the packages about its links: linkhealth, silence and encryption.
 
-// LateSteps are the limits of the buckets of Lateness.
-var LateSteps = linkhealth.LateSteps
-
-// Lateness counts by how much the interval between two heartbeats on a link has exceeded keepalive.
-type Lateness linkhealth.Lateness
-
 func viewOfLink(l *roster.Link) LinkView {
 	s := l.Health.Stats()
 	v := LinkView{Name: l.Name, Status: "dead", Faulty: l.Health.Faulty(), FaultySince: s.FaultySince, Downs: s.Downs,
-		Packets: s.Sent, Lost: s.Lost, LateMaxMS: s.LateMax.Milliseconds(), Late: Lateness(s.Lateness)}
+		Packets: s.Sent, Lost: s.Lost, LateMaxMS: s.LateMax.Milliseconds(), Late: s.Lateness}
 	if l.Up {
 		v.Status = "up"
 	}
@@ -69,9 +63,6 @@ func (n *Node) resetLinks(ev ResetLinks) {
 	}
 	n.do(done)
 }
-
-// Way is how a link carries messages, for advice.
-type Way silence.Way
 
 // PacketFrom is a Packet whose sender's address is known.
 type PacketFrom struct {
@@ -136,7 +127,7 @@ func (n *Node) viewSilence(v *View) {
 		default:
 			text = "nothing was ever heard from " + p.Name
 		}
-		v.Troubles = append(v.Troubles, Trouble{Node: p.Name, Kind: silence.Kind, Subject: p.Name, Text: text})
+		v.Troubles = append(v.Troubles, problem.Trouble{Node: p.Name, Kind: silence.Kind, Subject: p.Name, Text: text})
 	}
 }
 
@@ -175,6 +166,6 @@ func (n *Node) MayNotDecrypt() []string { return n.encryption.Unconfirmed() }
 // Encrypted reports whether the heartbeats of the cluster are encrypted.
 func (v *View) Encrypted() bool { return v.Encryption != nil && v.Encryption.Active }
 
-func (c *Config) encryption() encryption.Config {
+func encryptionOf(c *model.Config) encryption.Config {
 	return encryption.Config{Mode: c.Encrypt, Deadtime: c.Deadtime, LogBadPackets: c.LogBadPack, Generations: c.Known, CanDecrypt: c.CanDecrypt}
 }

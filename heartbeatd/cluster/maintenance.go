@@ -3,24 +3,13 @@ package cluster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/maintenance"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file implements hb_maint. A node in maintenance mode starts, stops, monitors and moves nothing, but still sends
 // heartbeats and reports. Only the operator ends the mode. The node then checks each group that it holds, starts what does not
 // run, and catches up on what has happened to its peers.
-
-// Maintenance tells since when a node keeps its hands off, and why.
-type Maintenance struct {
-	Since  time.Time `json:"since"`
-	Reason string    `json:"reason"`
-	Left   bool      `json:"stopped,omitempty"` // heartbeat was stopped there, and its services go on
-}
-
-// On tells whether it is.
-func (m Maintenance) On() bool { return !m.Since.IsZero() }
 
 type (
 	// Maintain is hb_maint on and off; MaintainDone answers it.
@@ -33,8 +22,8 @@ type (
 	// MaintainDone answers a Maintain.
 	MaintainDone struct {
 		ID      uint64
-		Now     Maintenance
-		Holds   Saved `json:"-"` // for the next start, however this run ends
+		Now     model.Maintenance
+		Holds   model.Saved `json:"-"` // for the next start, however this run ends
 		Changed bool
 		Busy    bool     // scripts run, or a hand-over is under way: ask again
 		Refused string   // why it is not possible at all
@@ -62,7 +51,7 @@ func (n *Node) maintain(ev Maintain) {
 	case ev.On && on:
 		if ev.Reason != "" {
 			done.Changed = ev.Reason != n.life.Maintenance.Reason
-			n.life.EnterMaintenance(maintenance.Mode{Since: n.life.Maintenance.Since, Reason: ev.Reason})
+			n.life.EnterMaintenance(model.Maintenance{Since: n.life.Maintenance.Since, Reason: ev.Reason})
 		}
 	case ev.On && (!n.groups.Jobs.Idle() || n.policy.Moving()):
 		done.Busy = true
@@ -73,18 +62,18 @@ func (n *Node) maintain(ev Maintain) {
 			n.votes.ResumeStopTime()
 			n.life.LeaveMaintenance()
 		} else {
-			n.life.EnterMaintenance(maintenance.Mode{Since: n.clock.Now, Reason: ev.Reason})
+			n.life.EnterMaintenance(model.Maintenance{Since: n.clock.Now, Reason: ev.Reason})
 		}
 	}
-	done.Now, done.Holds, done.Unaware = Maintenance(n.life.Maintenance), n.saved(), n.roster.LackMaintenanceSupport()
+	done.Now, done.Holds, done.Unaware = n.life.Maintenance, n.saved(), n.roster.LackMaintenanceSupport()
 	done.Unconfirmed = n.life.Maintenance.On() && !n.votes.StatusConfirmed(n.life.Maintenance.Since.Add(time.Nanosecond)) // MustStop needs a later status
 	n.do(done)
 	switch {
 	case done.Changed && !ev.On:
-		n.alert(Alert{Event: AlertMaintenanceOff, Node: n.cfg.Node, Reason: "maintenance mode on " + n.cfg.Node + " has ended"})
+		n.alert(Alert{Event: model.AlertMaintenanceOff, Node: n.cfg.Node, Reason: "maintenance mode on " + n.cfg.Node + " has ended"})
 		n.endMaintenance()
 	case done.Changed && n.reminder.Next().IsZero():
-		n.alert(Alert{Event: AlertMaintenanceOn, Node: n.cfg.Node, Reason: n.roster.MaintenanceText(n.roster.Self)})
+		n.alert(Alert{Event: model.AlertMaintenanceOn, Node: n.cfg.Node, Reason: n.roster.MaintenanceText(n.roster.Self)})
 		n.beginMaintenance()
 	}
 }
@@ -147,26 +136,17 @@ func (n *Node) viewMaintenance(v *View) {
 		if !m.On() {
 			continue
 		}
-		v.Nodes[i].Maintenance = (*Maintenance)(&m)
+		v.Nodes[i].Maintenance = (*model.Maintenance)(&m)
 		text := n.roster.MaintenanceText(p) + ": heartbeat manages no resources there until you run \"hb maint off\" on that node"
 		if m.Left {
 			text = "heartbeat was stopped on " + p.Name + " in maintenance mode: there is no failover of its services" + v.advice(p)
 		}
-		v.Warn(KindMaintenance, p.Name, text)
+		v.Warn(model.KindMaintenance, p.Name, text)
 	}
 }
 
-// LeftRunning is a node whose heartbeat was stopped in maintenance. It stays so over a restart of ours.
-type LeftRunning struct {
-	Node      string      `json:"node"`
-	Maint     Maintenance `json:"maintenance"`
-	Holds     string      `json:"holds"`               // as it told
-	Groups    []string    `json:"groups"`              // keys of those that run there
-	Resources []string    `json:"resources,omitempty"` // These are the identities of the resources that run there.
-}
-
 // RememberLeft keeps all such nodes on the disk, for the next run's Left.
-type RememberLeft struct{ List []LeftRunning }
+type RememberLeft struct{ List []model.LeftRunning }
 
 func (RememberLeft) action() {}
 
@@ -200,18 +180,18 @@ func (n *Node) leaveRunning() {
 }
 
 // saved is what the next run has to know.
-func (n *Node) saved() Saved {
-	s := exportSaved(n.policy.Saved())
-	s.FailedStarts = model.Map(n.failedOps.SaveStarts(), exportStuck)
-	s.Services, s.Maintenance, s.Dead = model.Map(n.services.Save(), exportService), Maintenance(n.life.Maintenance), n.alerts.DeadNodes()
-	s.Stuck, s.FailedStops, s.Confirmed = n.savedStuck(), model.Map(n.failedOps.SaveStops(), exportStop), n.votes.PersistedConfirmation()
+func (n *Node) saved() model.Saved {
+	s := n.policy.Saved()
+	s.FailedStarts = n.failedOps.SaveStarts()
+	s.Services, s.Maintenance, s.Dead = n.services.Save(), n.life.Maintenance, n.alerts.DeadNodes()
+	s.Stuck, s.FailedStops, s.Confirmed = n.savedStuck(), n.failedOps.SaveStops(), n.votes.PersistedConfirmation()
 	s.Lines, s.Leftovers = n.edits.SavedLines(s.Groups), n.groups.Leftovers != nil
 	return s
 }
 
 // rememberLeft tells the daemon after a change.
 func (n *Node) rememberLeft() {
-	var list []LeftRunning
+	var list []model.LeftRunning
 	for _, p := range n.roster.Others {
 		if !p.Unmanaged() {
 			continue
@@ -219,7 +199,7 @@ func (n *Node) rememberLeft() {
 		if p.Report.LeftRunning == nil {
 			p.NoteLeftRunning(n.reports.LeftBy(p))
 		}
-		l := LeftRunning{Node: p.Name, Resources: p.Report.LeftRunning, Maint: Maintenance(p.Report.Maintenance), Holds: p.Claims.Holds.String()}
+		l := model.LeftRunning{Node: p.Name, Resources: p.Report.LeftRunning, Maint: p.Report.Maintenance, Holds: p.Claims.Holds.String()}
 		for i, g := range n.cfg.Groups {
 			if s := n.roster.ReportedState(p, i); s != model.GroupStopped && s != model.GroupFailed {
 				l.Groups = append(l.Groups, g.Key)
@@ -231,7 +211,7 @@ func (n *Node) rememberLeft() {
 }
 
 // recallLeft begins a run with what the last one knew.
-func (n *Node) recallLeft(list []LeftRunning) {
+func (n *Node) recallLeft(list []model.LeftRunning) {
 	for _, l := range list {
 		p := n.roster.OtherNode(l.Node)
 		if p == nil {
@@ -239,10 +219,10 @@ func (n *Node) recallLeft(list []LeftRunning) {
 		}
 		running := make([]bool, len(n.cfg.Groups))
 		for i := range running {
-			running[i] = l.includes(n.cfg.Layout, i, n.groups.Here[i].State)
+			running[i] = l.Includes(n.cfg.Layout, i, n.groups.Here[i].State)
 		}
 		holds, _ := model.ParseClass(l.Holds)
-		p.RecallUnmanaged(maintenance.Mode(l.Maint), holds, running)
+		p.RecallUnmanaged(l.Maint, holds, running)
 		p.NoteLeftRunning(l.Resources)
 		if l.Resources == nil {
 			p.NoteLeftRunning(n.reports.LeftBy(p))

@@ -3,19 +3,14 @@ package cluster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/stray"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/classic"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
 // This file connects the node with package supervise, which runs the monitors, and with package stray, which finds resources
 // that run on a node that does not own their group.
-
-// Monitor is a resource that is checked while its group runs on this node.
-type Monitor model.Monitor
 
 type (
 	// Ask wants to know how the resource of a monitor does; Answered ends it.
@@ -42,12 +37,6 @@ type (
 func (Ask) action()     {}
 func (DropAsk) action() {}
 func (Answered) event() {}
-
-// CheckView is a monitored resource on a node: one that runs on this node, or one with remembered failures.
-type CheckView supervise.CheckView
-
-// SavedService is what a daemon that restarts in place hands over about a monitored service that has failed.
-type SavedService supervise.SavedService
 
 // leaveLimit is the time after which a failover that has not begun counts as refused.
 const leaveLimit = 2*classic.StandbyReply + 2*time.Second
@@ -76,26 +65,20 @@ func (n *Node) stepRoutine(ev Event) bool {
 // Routine reports whether the last Step has only begun or passed checks of healthy services, so that the verdict stands.
 func (n *Node) Routine() bool { return n.routine }
 
-// ResourceAt names one resource of one group.
-type ResourceAt = model.ResourceAt
-
-// Obstacle says why a resource could not be started on this node.
-type Obstacle = stray.Obstacle
-
 type (
 	// Probe asks for the status of resources on this node; Probed ends it. At most one runs at a time.
 	Probe struct {
 		ID        uint64
-		Resources []ResourceAt
+		Resources []model.ResourceAt
 		Routine   bool // The shell may use a recent result for a resource that was stopped.
 	}
 	// Probed ends a Probe. The daemon leaves out resources that may run on all nodes.
 	Probed struct {
 		ID      uint64
-		Running []ResourceAt
-		Unknown []ResourceAt // their status failed or timed out
+		Running []model.ResourceAt
+		Unknown []model.ResourceAt // their status failed or timed out
 
-		Obstacles []Obstacle // of the resources that could not be started here
+		Obstacles []model.Obstacle // of the resources that could not be started here
 	}
 )
 

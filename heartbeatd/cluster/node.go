@@ -2,15 +2,12 @@ package cluster
 
 import (
 	"net/netip"
+	"slices"
 	"time"
-
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/maintenance"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/fencing"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/lostaddr"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/stray"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/edits"
@@ -29,22 +26,10 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/random"
 )
-
-// Status is the life cycle of a node (heartbeat-wire 11).
-type Status model.Status
-
-const (
-	StatusInit   = Status(model.StatusInit)
-	StatusUp     = Status(model.StatusUp)
-	StatusActive = Status(model.StatusActive)
-	StatusDead   = Status(model.StatusDead)
-	StatusPing   = Status(model.StatusPing)
-)
-
-func (s Status) String() string { return model.Status(s).String() }
 
 // Node is one member of the cluster. Its methods are not safe for concurrent use.
 type Node struct {
@@ -99,26 +84,26 @@ type parser func(frame []byte, keys *message.Keys) (*message.Message, message.In
 
 // New makes a node that has not sent anything yet; the first Step does.
 // seed feeds the random delays of retransmission and acknowledgement.
-func New(cfg Config, seed uint64, saved Saved) *Node {
+func New(cfg model.Config, seed uint64, saved model.Saved) *Node {
 	n := &Node{dice: random.Source(seed), parse: message.Parse, load: "n/a"}
 	n.wire(&cfg)
 	n.votes.RestoreStopTime(saved.Confirmed, saved.StopTimeExtended)
 	n.initHere(saved)
 	n.initInterrupted(saved)
-	n.life.EnterMaintenance(maintenance.Mode(saved.Maintenance))
+	n.life.EnterMaintenance(saved.Maintenance)
 	n.reminder.Resume(n.life.Maintenance)
 	if len(saved.Groups) > 0 && !saved.Found && !n.life.Maintenance.On() { // it served a moment ago
 		n.failover.SkipWait()
 	}
-	n.services.Resume(model.Map(saved.Services, importService))
-	n.failedOps.ResumeStarts(model.Map(saved.FailedStarts, importStuck))
-	n.initPolicy(importSaved(saved))
+	n.services.Resume(slices.Clone(saved.Services))
+	n.failedOps.ResumeStarts(slices.Clone(saved.FailedStarts))
+	n.initPolicy(saved)
 	n.recallLeft(cfg.Left)
 	for _, p := range n.roster.Others {
-		n.votes.RecallPromise(p, votes.Promise(cfg.Promises[p.Name]))
+		n.votes.RecallPromise(p, cfg.Promises[p.Name])
 	}
 	n.recallDead(saved)
-	n.failedOps.ResumeStops(model.Map(saved.FailedStops, importStop), model.Map(saved.Stuck, importStuck))
+	n.failedOps.ResumeStops(slices.Clone(saved.FailedStops), slices.Clone(saved.Stuck))
 	n.edits.Apply(edits.Change{Changed: saved.Changed, New: saved.New, Moved: saved.Moved, Leftovers: saved.Leftovers, LeftoverIDs: saved.LeftoverIDs, Lines: saved.Lines})
 	n.alerts.Resume(saved.Dead, n.groups.Running(), n.groups.InState(model.GroupStuck))
 	return n
@@ -173,7 +158,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case MoveGroup:
 		n.moveGroup(ev)
 	case GroupChanged:
-		n.groups.Progress(ev.Group, model.GroupState(ev.State))
+		n.groups.Progress(ev.Group, ev.State)
 	case JobDone:
 		n.jobDone(ev)
 	case Mirrors:
@@ -193,7 +178,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case VirtualIPs:
 		n.virtualIPs.Set(ev.Present)
 	case Addresses:
-		n.addresses.Seen(ev.Group, ev.Missing, ev.Routes, lostaddr.Place(ev.Place))
+		n.addresses.Seen(ev.Group, ev.Missing, ev.Routes, ev.Place)
 	case Answered:
 		n.answered(ev)
 	case Probed:

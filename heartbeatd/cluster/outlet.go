@@ -4,14 +4,13 @@ import (
 	"net/netip"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/clone"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -25,19 +24,21 @@ func (o outlet) Alert(a notify.Alert) {
 	if o.n.cfg.Mutated(mutation.LeaveToFirst) && o.n.roster.Self.Index > 0 && a.To != o.n.cfg.Node {
 		return
 	}
-	o.n.do(Alert{Event: AlertEvent(a.Event), Node: a.Node, Group: a.Group, Resource: a.Resource, From: a.From, To: a.To, Reason: a.Reason})
+	o.n.do(Alert{Event: a.Event, Node: a.Node, Group: a.Group, Resource: a.Resource, From: a.From, To: a.To, Reason: a.Reason})
 }
 
 func (o outlet) Logf(level model.Level, format string, args ...any) {
 	o.n.log.Logf(level, format, args...)
 }
 
-func (o outlet) LogAs(source, text string)  { o.n.do(Log{Level: Info, Source: source, Text: text}) }
+func (o outlet) LogAs(source, text string) {
+	o.n.do(Log{Level: model.Info, Source: source, Text: text})
+}
 func (o outlet) Count(counter string)       { o.n.log.Count(counter) }
 func (o outlet) Ask(monitor int, id uint64) { o.n.do(Ask{Monitor: monitor, ID: id}) }
 func (o outlet) DropAsk(id uint64)          { o.n.do(DropAsk{ID: id}) }
 
-func (o outlet) Probe(id uint64, resources []ResourceAt, routine bool) {
+func (o outlet) Probe(id uint64, resources []model.ResourceAt, routine bool) {
 	o.n.do(Probe{ID: id, Resources: resources, Routine: routine})
 }
 
@@ -51,7 +52,7 @@ func (o outlet) SendAlsoTo(m *message.Message, routes []clone.Route) {
 	}
 }
 
-func (o outlet) DropReported(node int, matches func(model.Trouble) bool) {
+func (o outlet) DropReported(node int, matches func(problem.Trouble) bool) {
 	o.n.roster.Nodes[node].DropTroubles(matches)
 }
 
@@ -69,9 +70,9 @@ func (o outlet) Suspect(node int, dead bool) {
 }
 
 func (o outlet) AlertLink(faulty bool, node, link, reason string) {
-	a := Alert{Event: AlertLinkWell, Node: node, Resource: link, Reason: reason}
+	a := Alert{Event: model.AlertLinkWell, Node: node, Resource: link, Reason: reason}
 	if faulty {
-		a.Event = AlertLinkFaulty
+		a.Event = model.AlertLinkFaulty
 	}
 	o.n.alert(a)
 }
@@ -102,24 +103,24 @@ func (o outlet) RememberPeerAddrs(list []netip.Addr) { o.n.do(RememberPeerAddrs{
 func (o outlet) StoreCounter(value uint64)           { o.n.do(StoreCounter{Value: value}) }
 
 func (o outlet) AlertFenced(node, reason string) {
-	o.n.alert(Alert{Event: AlertResetDone, Node: node, Reason: reason})
+	o.n.alert(Alert{Event: model.AlertResetDone, Node: node, Reason: reason})
 }
 
 func (o outlet) AlertNotFenced(node, reason string) {
-	o.n.alert(Alert{Event: AlertResetFailed, Node: node, Reason: reason})
+	o.n.alert(Alert{Event: model.AlertResetFailed, Node: node, Reason: reason})
 }
 
-func (o outlet) RememberPromises(of map[string]votes.Promise) {
-	a := RememberPromises{map[string]Promise{}}
+func (o outlet) RememberPromises(of map[string]model.Promise) {
+	a := RememberPromises{map[string]model.Promise{}}
 	for node, promise := range of {
-		a.Of[node] = Promise(promise)
+		a.Of[node] = promise
 	}
 	o.n.do(a)
 }
 
 func (o outlet) SendStatus()                     { o.n.sendStatus() }
 func (o outlet) SendStatusWith(dt time.Duration) { o.n.sendStatusDT(dt) }
-func (o outlet) OwnTroubles() []model.Trouble    { return o.n.ails() }
+func (o outlet) OwnTroubles() []problem.Trouble  { return o.n.ails() }
 
 // The remaining requests can start or stop resources. None of them starts a group that this node does not own.
 

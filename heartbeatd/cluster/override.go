@@ -5,15 +5,15 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Override is what the operator can run on this node, if the lost node cannot be brought back.
 type Override struct {
-	Commands []string `json:"commands"` // They are run in this order, and only when the lost node is powered off.
-	DataLoss DataLoss `json:"data_loss"`
+	Commands []string       `json:"commands"` // They are run in this order, and only when the lost node is powered off.
+	DataLoss model.DataLoss `json:"data_loss"`
 }
 
 func (n *Node) viewOverrides(v *View) {
@@ -48,30 +48,20 @@ func (v *View) advice(p *roster.Peer) string {
 }
 
 // withAdvice adds the way out to the problem of a mirror whose writes wait for a lost peer.
-func (n *Node) withAdvice(v *View, t Trouble) Trouble {
-	waits := func(m mirror.MirrorView) bool { return m.Name == t.Subject && m.AwaitsFencing() }
+func (n *Node) withAdvice(v *View, t problem.Trouble) problem.Trouble {
+	waits := func(m model.MirrorView) bool { return m.Name == t.Subject && m.AwaitsFencing() }
 	if i := slices.IndexFunc(n.roster.Others, func(p *roster.Peer) bool { return v.advice(p) != "" }); i >= 0 &&
-		t.Kind == KindMirrorSuspended && slices.ContainsFunc(n.storage.Mirrors, waits) {
-		t = t.advise(v.advice(n.roster.Others[i]))
+		t.Kind == model.KindMirrorSuspended && slices.ContainsFunc(n.storage.Mirrors, waits) {
+		t = t.Advise(problem.AfterSemicolon, v.advice(n.roster.Others[i]))
 	}
 	return t
 }
 
-// DataLoss is the answer of package arbiter for one or more mirrors. The zero value means no.
-type DataLoss storage.DataLoss
-
-func (d DataLoss) worse(other DataLoss) DataLoss {
-	if other.Answer.Exceeds(d.Answer) || other.Answer == d.Answer && other.Since.Before(d.Since) {
-		return other
-	}
-	return d
-}
-
 // WorstLoss returns the answer for a takeover of all these groups.
-func WorstLoss(groups []GroupView) DataLoss {
-	loss := DataLoss{Answer: arbiter.NoLoss}
+func WorstLoss(groups []GroupView) model.DataLoss {
+	loss := model.DataLoss{Answer: arbiter.NoLoss}
 	for _, g := range groups {
-		loss = loss.worse(g.DataLoss)
+		loss = loss.Worse(g.DataLoss)
 	}
 	return loss
 }
@@ -80,7 +70,7 @@ func (n *Node) viewDataLoss(v *View) {
 	for _, m := range n.storage.Mirrors {
 		if g := n.cfg.Layout.GroupIndex(m.Group); g >= 0 && len(n.roster.Others) > 0 {
 			if loss := n.storage.DataLoss(g, m.Resource()); loss.Answer != arbiter.NoLoss {
-				v.Groups[g].DataLoss = v.Groups[g].DataLoss.worse(DataLoss(loss))
+				v.Groups[g].DataLoss = v.Groups[g].DataLoss.Worse(loss)
 			}
 		}
 	}

@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // These helpers are the only way in which hand-written tests read or set the state of a peer directly.

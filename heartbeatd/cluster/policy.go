@@ -1,14 +1,14 @@
 package cluster
 
 import (
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/classic"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/legacy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/pergroup"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/unmanaged"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // This file chooses the policy. Two nodes that both have "failover per-group" run pergroup in place of classic. Each node
@@ -22,7 +22,7 @@ const (
 )
 
 // initPolicy chooses the first policy. An incarnation goes on with the policy of the previous one.
-func (n *Node) initPolicy(saved policy.Saved) {
+func (n *Node) initPolicy(saved model.Saved) {
 	switch cfg := n.cfg; {
 	case cfg.NoResources:
 		n.policy.Use(unmanaged.New(n.roster, outlet{n}))
@@ -119,9 +119,9 @@ func (n *Node) viewFailover(v *View) {
 	switch {
 	case why == "":
 	case perGroup && k.SplitClasses(p) != model.HoldNone:
-		v.addTrouble(Trouble{Node: n.cfg.Node, Kind: "per_group_ending", Subject: p.Name, Text: "failover per-group is still in effect although " + why +
+		v.addTrouble(problem.Trouble{Node: n.cfg.Node, Kind: "per_group_ending", Subject: p.Name, Text: "failover per-group is still in effect although " + why +
 			": bring the groups of each preferred node together with hb standby or hb takeover"})
 	case !perGroup && n.cfg.PerGroup:
-		v.addTrouble(Trouble{Node: n.cfg.Node, Kind: "per_group_not_enforced", Subject: p.Name, Text: "failover per-group is not enforced: " + why})
+		v.addTrouble(problem.Trouble{Node: n.cfg.Node, Kind: "per_group_not_enforced", Subject: p.Name, Text: "failover per-group is not enforced: " + why})
 	}
 }

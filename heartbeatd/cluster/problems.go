@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
@@ -29,30 +27,12 @@ type Problem struct {
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// Kinds of problems that more than one package has to know. Other kinds are named where they are found.
-const (
-	KindNodeDead    = "node_dead"
-	KindLinkDead    = "link_dead"
-	KindLinkFaulty  = "link_faulty"
-	KindPingDead    = "ping_node_dead"
-	KindMaintenance = "maintenance"
-	KindDrift       = filecompare.KindDrift
-	KindGroupFailed = "start_failed"
-	KindStopFailed  = "stop_failed"
-	KindGroupTwice  = "group_runs_twice"
-	KindOther       = model.KindOther
-)
-
 // Warn adds a warning that is not a Trouble: the summary names it only if it has nothing else to name.
 func (v *View) Warn(kind, subject, text string) {
-	v.warn(Trouble{Kind: kind, Subject: subject, Text: text})
+	v.warn(problem.Trouble{Kind: kind, Subject: subject, Text: text})
 }
 
-func (v *View) warn(t Trouble) {
+func (v *View) warn(t problem.Trouble) {
 	t.Node = v.Node
 	v.Warnings, v.Causes = append(v.Warnings, t.Text), append(v.Causes, t)
-}
-
-func (t Trouble) advise(remedy string) Trouble {
-	return exportTrouble(importTrouble(t).Advise(problem.AfterSemicolon, remedy))
 }

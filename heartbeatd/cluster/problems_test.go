@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
@@ -17,7 +18,7 @@ import (
 const healthyPair = "cluster node1 node2; boot 30s; forget"
 
 // troublesOnPeer gives node1 troubles of its host, and returns those that node2 shows.
-func troublesOnPeer(t *testing.T, list ...cluster.Trouble) []cluster.Trouble {
+func troublesOnPeer(t *testing.T, list ...problem.Trouble) []problem.Trouble {
 	t.Helper()
 	h := newHarness(t).run(healthyPair)
 	h.machine("node1").step(cluster.HostTroubles{Source: "test", List: list})
@@ -25,9 +26,9 @@ func troublesOnPeer(t *testing.T, list ...cluster.Trouble) []cluster.Trouble {
 }
 
 func TestCriticalProblemSurvivesTheLimitOfAMessage(t *testing.T) {
-	var list []cluster.Trouble
+	var list []problem.Trouble
 	for i := range 20 {
-		list = append(list, cluster.Trouble{Kind: "x", Subject: fmt.Sprint("a:b|", i), Text: "text", Critical: i == 19})
+		list = append(list, problem.Trouble{Kind: "x", Subject: fmt.Sprint("a:b|", i), Text: "text", Critical: i == 19})
 	}
 	got := troublesOnPeer(t, list...)
 	var kinds []string
@@ -42,7 +43,7 @@ func TestCriticalProblemSurvivesTheLimitOfAMessage(t *testing.T) {
 // A text that is too long for a message loses its middle, not the remedy at its end.
 func TestLongTroubleKeepsItsRemedy(t *testing.T) {
 	reason := strings.Repeat("Syntax error ", 30)
-	got := troublesOnPeer(t, cluster.Trouble{Text: "group a has left node1: " + reason + "(hb cleanup forgets that)"}, cluster.Trouble{Text: reason})
+	got := troublesOnPeer(t, problem.Trouble{Text: "group a has left node1: " + reason + "(hb cleanup forgets that)"}, problem.Trouble{Text: reason})
 	if len(got) != 2 || !strings.HasPrefix(got[0].Text, "group a has left node1: Syntax") || !strings.HasSuffix(got[0].Text, "... (hb cleanup forgets that)") {
 		t.Fatalf("%+v", got)
 	}
@@ -53,15 +54,15 @@ func TestLongTroubleKeepsItsRemedy(t *testing.T) {
 
 func TestHostTroublesReplaceOnlyTheirSource(t *testing.T) {
 	node1 := newHarness(t).run(healthyPair).machine("node1")
-	set := func(source string, list ...cluster.Trouble) (kinds []string) {
+	set := func(source string, list ...problem.Trouble) (kinds []string) {
 		node1.step(cluster.HostTroubles{Source: source, List: list})
 		for _, trouble := range node1.daemon().View().Troubles {
 			kinds = append(kinds, trouble.Kind)
 		}
 		return kinds
 	}
-	set("watchdog", cluster.Trouble{Kind: "watchdog_too_slow"})
-	if got, want := set("state", cluster.Trouble{Kind: "state_unwritable"}), []string{"state_unwritable", "watchdog_too_slow"}; !slices.Equal(got, want) {
+	set("watchdog", problem.Trouble{Kind: "watchdog_too_slow"})
+	if got, want := set("state", problem.Trouble{Kind: "state_unwritable"}), []string{"state_unwritable", "watchdog_too_slow"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 	if got, want := set("state"), []string{"watchdog_too_slow"}; !slices.Equal(got, want) {
@@ -71,7 +72,7 @@ func TestHostTroublesReplaceOnlyTheirSource(t *testing.T) {
 
 func TestHeartbeatsOfAQuietClusterAreNotLate(t *testing.T) {
 	late := newHarness(t).run(healthyPair).machine("node1").daemon().View().Nodes[1].Links[0].Late
-	if late.Counts[0]+late.Counts[1] < 10 || late.Counts[len(cluster.LateSteps)] > 0 {
+	if late.Counts[0]+late.Counts[1] < 10 || late.Counts[len(model.LateSteps)] > 0 {
 		t.Errorf("%+v", late)
 	}
 }
@@ -127,9 +128,9 @@ func FuzzReadKinds(f *testing.F) {
 func TestPartsOfATroubleReachThePeer(t *testing.T) {
 	h := newHarness(t).run(healthyPair)
 	sent := problem.Trouble{Node: "node1", Kind: "drill_failed", Text: "it fails"}.Quote(": ", "no; (see here)").Advise(problem.InBrackets, "fix it")
-	h.machine("node1").step(cluster.HostTroubles{Source: "drill", List: []cluster.Trouble{{Text: "plain"}, cluster.Trouble(sent)}})
+	h.machine("node1").step(cluster.HostTroubles{Source: "drill", List: []problem.Trouble{{Text: "plain"}, sent}})
 	h.run("wait 3s")
-	if got := h.machine("node2").daemon().View().Troubles; !slices.Contains(got, cluster.Trouble(sent)) {
+	if got := h.machine("node2").daemon().View().Troubles; !slices.Contains(got, sent) {
 		t.Errorf("got %+v, want %+v", got, sent)
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 

@@ -7,22 +7,11 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/witnessclient"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
-	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // This file has the types and timers of quorum, and connects the node with package witnessclient.
-
-// Quorum is what haext.cf and the disk say about going on without others.
-type Quorum struct {
-	Policy  quorum.Policy
-	Time    time.Duration // after deadtime: by then all has stopped here
-	Witness string        // of two nodes: the tie-breaker; "": none
-	Mind    quorum.Mind   // what the disk has
-	Poll    time.Duration // If the witness is a bucket, an idle node sends a request only this often. Otherwise it is 0.
-
-	Unwritten *Unwritten // from the last NoteUnwritten since the machine booted
-}
 
 func (n *Node) quorumTimers() {
 	n.votes.ApplyChange()
@@ -48,16 +37,8 @@ type QuorumTaken struct{}
 
 func (QuorumTaken) action() {}
 
-// SameLines: nothing in the lines has changed.
-func (q Quorum) SameLines(o Quorum) bool {
-	return q.Policy == o.Policy && q.Time == o.Time && q.Witness == o.Witness
-}
-
-// Promise is that of one node.
-type Promise votes.Promise
-
 // RememberPromises keeps them on the disk, by node, for the next run's Promises.
-type RememberPromises struct{ Of map[string]Promise }
+type RememberPromises struct{ Of map[string]model.Promise }
 
 func (RememberPromises) action() {}
 
@@ -108,15 +89,9 @@ func (KeepMind) action()   {}
 func (WitnessSaid) event() {}
 func (MindKept) event()    {}
 
-// Unwritten is a quorum state that a node has acted on while its disk may hold another one.
-type Unwritten struct {
-	Mind     quorum.Mind
-	Harmless bool // every state that the disk may hold is quorum.Mind.Harmless
-}
-
 // NoteUnwritten keeps State in memory that outlives the daemon but not a reboot, for the next daemon's Quorum.Unwritten.
 // It must be done before the actions that follow it. A nil State means that the disk has caught up.
-type NoteUnwritten struct{ State *Unwritten }
+type NoteUnwritten struct{ State *model.Unwritten }
 
 func (NoteUnwritten) action() {}
 
@@ -152,7 +127,7 @@ func (o witnessOutlet) Store(id uint64, state quorum.Mind) { o.n.do(KeepMind{ID:
 func (o witnessOutlet) RestartStopTime()                   { o.n.votes.RestartStopTime() }
 
 func (o witnessOutlet) NoteUnwritten(state *witnessclient.Unwritten) {
-	o.n.do(NoteUnwritten{State: (*Unwritten)(state)})
+	o.n.do(NoteUnwritten{State: (*model.Unwritten)(state)})
 }
 
 func (o witnessOutlet) Request(id uint64, op quorum.Op, lease time.Duration) {
@@ -175,9 +150,9 @@ func (o witnessOutlet) CompareCounter(value uint64) {
 }
 
 func (o witnessOutlet) AlertWitness(lost bool, reason string) {
-	a := Alert{Event: AlertWitnessBack, Reason: reason}
+	a := Alert{Event: model.AlertWitnessBack, Reason: reason}
 	if lost {
-		a.Event = AlertWitnessLost
+		a.Event = model.AlertWitnessLost
 	}
 	o.n.alert(a)
 }

@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // This file is what people see of quorum, and what they can say about it.
@@ -34,17 +35,17 @@ type WitnessView struct {
 }
 
 func (n *Node) viewQuorum(v *View) {
-	add := func(t Trouble) {
+	add := func(t problem.Trouble) {
 		t.Node = n.cfg.Node
 		v.Troubles, v.Warnings = append(v.Troubles, t), append(v.Warnings, t.Text)
 	}
 	if n.cfg.NextQuorum != nil {
-		add(Trouble{Kind: "quorum_change_pending", Subject: n.cfg.Node, Text: votes.PendingText})
+		add(problem.Trouble{Kind: "quorum_change_pending", Subject: n.cfg.Node, Text: votes.PendingText})
 	}
 	for _, p := range n.roster.Others {
 		if n.life.Joined && n.failover.AwaitsOperator(p) {
-			t := Trouble{Kind: "takeover_blocked", Subject: p.Name, Text: arbiter.Unproven.About(p.Name) + ", so there is no failover", Critical: true}
-			add(t.advise(v.advice(p)))
+			t := problem.Trouble{Kind: "takeover_blocked", Subject: p.Name, Text: arbiter.Unproven.About(p.Name) + ", so there is no failover", Critical: true}
+			add(t.Advise(problem.AfterSemicolon, v.advice(p)))
 		}
 	}
 	if !n.votes.Configured() || n.cfg.QuorumImplied && !n.votes.Enforced() {
@@ -56,8 +57,8 @@ func (n *Node) viewQuorum(v *View) {
 			q.Votes++
 		}
 	}
-	critical := func(kind, subject, format string, a ...any) Trouble {
-		return Trouble{Kind: kind, Subject: subject, Text: fmt.Sprintf(format, a...), Critical: true}
+	critical := func(kind, subject, format string, a ...any) problem.Trouble {
+		return problem.Trouble{Kind: kind, Subject: subject, Text: fmt.Sprintf(format, a...), Critical: true}
 	}
 	v.Quorum = q
 	p := n.roster.Partner()
@@ -75,13 +76,13 @@ func (n *Node) viewQuorum(v *View) {
 	}
 	switch {
 	case n.votes.PeerLacksSupport():
-		add(Trouble{Kind: "quorum_not_enforced", Subject: n.cfg.Node, Text: "no_quorum is not enforced: not all nodes support it or have it set"})
+		add(problem.Trouble{Kind: "quorum_not_enforced", Subject: n.cfg.Node, Text: "no_quorum is not enforced: not all nodes support it or have it set"})
 	case !n.life.Joined:
 	case p == nil && !q.Have:
 		add(critical("no_quorum", n.cfg.Node, "%s hears less than half of the nodes: it takes nothing over (no_quorum %s)", n.cfg.Node, q.Policy))
 	case p != nil:
 		for _, t := range n.witness.Troubles() {
-			add(exportTrouble(t))
+			add(t)
 		}
 	}
 	for _, o := range n.roster.Others {
@@ -89,7 +90,7 @@ func (n *Node) viewQuorum(v *View) {
 		case !n.life.Joined:
 		case !n.votes.AwaitsOperator(o):
 			if why := n.storage.CannotServe(); why != "" && !o.FencePending() {
-				t := critical("takeover_blocked", o.Name, "there is no failover").advise(v.advice(o))
+				t := critical("takeover_blocked", o.Name, "there is no failover").Advise(problem.AfterSemicolon, v.advice(o))
 				if t.Remedy == "" {
 					t.Text += ": " + why
 				}
@@ -97,12 +98,12 @@ func (n *Node) viewQuorum(v *View) {
 			}
 		case n.roster.Recent(n.votes.Of(o).LastStatus): // Declaring it off would make a second owner.
 			add(critical("takeover_blocked", o.Name, "%s is running but receives no heartbeats from %s: failover is blocked", o.Name, n.cfg.Node).
-				advise("check the firewall and the links, and see hb mon and the log on " + o.Name))
+				Advise(problem.AfterSemicolon, "check the firewall and the links, and see hb mon and the log on "+o.Name))
 		case n.storage.PeerConnected():
 			add(critical("takeover_blocked", o.Name, "the drbdd of %s is connected, but its heartbeats do not arrive: failover is blocked", o.Name).
-				advise("check the firewall and the links, and see hb mon on that node"))
+				Advise(problem.AfterSemicolon, "check the firewall and the links, and see hb mon on that node"))
 		default:
-			add(critical("takeover_blocked", o.Name, "%s, so there is no failover", n.votes.WhyWaiting(o)).advise(v.advice(o)))
+			add(critical("takeover_blocked", o.Name, "%s, so there is no failover", n.votes.WhyWaiting(o)).Advise(problem.AfterSemicolon, v.advice(o)))
 		}
 	}
 }

@@ -12,10 +12,10 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/silence"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/heartbeatd/wire/seal"
 )
@@ -282,7 +282,7 @@ func (n *Node) control(p *roster.Peer, linkName string, m *message.Message) {
 	}
 	before := len(n.acts)
 	n.transport.Control(n.clock.Now, &p.Peer, m)
-	if !p.Heartbeatd || slices.ContainsFunc(n.cfg.Ways, func(w silence.Way) bool { return w.Kind == "serial" && p.Link(w.Link) != nil && p.Link(w.Link).Up }) {
+	if !p.Heartbeatd || slices.ContainsFunc(n.cfg.Ways, func(w model.Way) bool { return w.Kind == "serial" && p.Link(w.Link) != nil && p.Link(w.Link).Up }) {
 		return
 	}
 	for _, a := range slices.Clone(n.acts[before:]) {

@@ -8,9 +8,10 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/vipmap"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -21,9 +22,6 @@ type picture struct {
 	backups BackupReport
 	proofs  ProofReport
 }
-
-// Trouble is a problem that the states of the groups do not show, such as a virtual IP that the system has dropped.
-type Trouble model.Trouble
 
 // tellPicture adds our fields to a status or a report that is about to be sent.
 //
@@ -108,12 +106,12 @@ func (s *mechanisms) receiveReport(node int, m *message.Message, runs string) {
 }
 
 // ails returns the troubles of this node, which it also reports to its peers.
-func (n *Node) ails() []model.Trouble {
+func (n *Node) ails() []problem.Trouble {
 	return slices.Concat(
 		n.carriers.Troubles(), n.addresses.Troubles(n.carriers.GroupUnreachable),
-		model.Map(n.cloneTroubles(), importTrouble), n.clones.RestoredTroubles(),
+		n.cloneTroubles(), n.clones.RestoredTroubles(),
 		n.strays.Troubles(), n.groups.InterruptedTroubles(), n.edits.Troubles(), n.failedOps.StopTroubles(),
-		n.services.Troubles(), model.Map(n.host.all(), importTrouble), slices.Concat(n.storage.Mirrors, n.storage.Unassigned).Troubles(n.cfg.Layout, facts{n}.MayRun),
+		n.services.Troubles(), n.host.all(), slices.Concat(n.storage.Mirrors, n.storage.Unassigned).Troubles(n.cfg.Layout, facts{n}.MayRun),
 		n.strays.ObstacleTroubles(), n.failedOps.StartTroubles(), n.encryption.Troubles(),
 	)
 }
@@ -123,7 +121,7 @@ func (n *Node) ails() []model.Trouble {
 // problems in its View and sends them to its peers.
 type HostTroubles struct {
 	Source string
-	List   []Trouble
+	List   []problem.Trouble
 }
 
 func (HostTroubles) event() {}
@@ -142,7 +140,7 @@ func (h *hostTroubles) set(report HostTroubles) {
 	}
 }
 
-func (h *hostTroubles) all() (list []Trouble) {
+func (h *hostTroubles) all() (list []problem.Trouble) {
 	for _, report := range *h {
 		list = append(list, report.List...)
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // The other tests of monitors are in testdata/cases/monitors.txt.
@@ -49,7 +49,7 @@ func TestStatusStaysCriticalWhileACheckFails(t *testing.T) {
 		h.wait(250 * time.Millisecond)
 		for _, m := range h.machines {
 			v := m.daemon().View()
-			if v.Groups[0].State == "running" && !slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Critical }) {
+			if v.Groups[0].State == "running" && !slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Critical }) {
 				h.failf("%s has no critical trouble: %+v", v.Node, v.Troubles)
 			}
 		}

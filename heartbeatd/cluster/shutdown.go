@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
@@ -149,7 +149,7 @@ func (n *Node) shutdownTimers() {
 		n.log.Infof("%s Heartbeat shutdown complete.", n.cfg.Node)
 		exit := Exit{Code: code}
 		if n.life.Maintenance.On() {
-			exit.Left = &Saved{Maintenance: Maintenance(n.life.Maintenance)}
+			exit.Left = &model.Saved{Maintenance: n.life.Maintenance}
 			if n.shutdown.keeps {
 				*exit.Left = n.saved()
 			}
@@ -250,14 +250,14 @@ func (n *Node) halted(stuck []int) {
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.log.Infof("Performing heartbeat restart exec.")
-	n.do(Reexec{Saved: Saved{Services: model.Map(n.services.Save(), exportService), FailedStops: model.Map(n.failedOps.SaveStops(), exportStop)}})
+	n.do(Reexec{Saved: model.Saved{Services: n.services.Save(), FailedStops: n.failedOps.SaveStops()}})
 }
 
 type (
 	// PauseGroups removes the virtual IPs of the groups and freezes their services. GroupsPaused ends it.
 	PauseGroups struct {
 		Groups []int
-		Absent []ResourceAt
+		Absent []model.ResourceAt
 	}
 	// GroupsPaused has the reason why a resource could not be paused, or none.
 	GroupsPaused struct{ Problem string }
@@ -287,10 +287,10 @@ func (n *Node) StopCanWait(groups []int) bool {
 			return false
 		}
 	}
-	unhealthy := func(m mirror.MirrorView) bool { return !m.Connected() || m.Disk != "UpToDate" || m.Slow != "" }
+	unhealthy := func(m model.MirrorView) bool { return !m.Connected() || m.Disk != "UpToDate" || m.Slow != "" }
 	return !slices.ContainsFunc(n.storage.Mirrors.Of(n.cfg.Layout, stops), unhealthy) &&
 		!slices.ContainsFunc(groups, func(g int) bool { return n.reports.ActivePeer(g) != nil || n.groups.Here[g].Interrupted }) &&
-		!slices.ContainsFunc(n.ails(), func(t model.Trouble) bool { return t.Critical })
+		!slices.ContainsFunc(n.ails(), func(t problem.Trouble) bool { return t.Critical })
 }
 
 // HasQuorum reports whether no_quorum lets this node run groups now.

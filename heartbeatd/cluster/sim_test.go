@@ -8,10 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/tests/kit/seeds"
 	"example.org/classicha.git/tests/kit/tracehash"
@@ -140,11 +139,11 @@ func (w *simWorld) fault(kind int) {
 		n.event(Stop{})
 		w.After(w.Between(5*time.Second, 40*time.Second), func() {
 			if n.power && n.core == nil && !n.reexec {
-				n.start(Saved{})
+				n.start(model.Saved{})
 			}
 		})
 	case 7:
-		c := []Class{HoldAll, HoldLocal, HoldForeign}[w.Intn(3)]
+		c := []model.Class{model.HoldAll, model.HoldLocal, model.HoldForeign}[w.Intn(3)]
 		w.note("%s: hb_standby %s", n.name, c)
 		w.forgetMoves()
 		w.commands = true
@@ -313,7 +312,7 @@ func (w *simWorld) heal() {
 			if !n.power {
 				n.powerOn()
 			} else if n.core == nil && !n.reexec {
-				n.start(Saved{})
+				n.start(model.Saved{})
 			}
 			n.endMaintenance()
 		}

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file reads what people are told in the simulation, as one of them would: what was said last must be true at the
@@ -30,7 +30,7 @@ type simRun struct {
 }
 
 // opposite is the alert that may be sent again after the one in the key.
-var opposite = map[AlertEvent]AlertEvent{AlertNodeDead: AlertNodeBack, AlertNodeBack: AlertNodeDead, AlertSplit: AlertNodeDead, AlertMoved: AlertMoved}
+var opposite = map[model.AlertEvent]model.AlertEvent{model.AlertNodeDead: model.AlertNodeBack, model.AlertNodeBack: model.AlertNodeDead, model.AlertSplit: model.AlertNodeDead, model.AlertMoved: model.AlertMoved}
 
 type simTold struct {
 	by int
@@ -80,7 +80,7 @@ func (w *simWorld) heardAlert(n *simNode, a Alert) {
 	w.note("%s: TELLS %s %s", n.name, a.Event, a.Reason)
 	s.dead[n.name] = false // it speaks
 	switch a.Event {
-	case AlertNodeDead:
+	case model.AlertNodeDead:
 		s.dead[a.Node] = true
 		for _, o := range w.nodes {
 			// Where packets get lost, the word may end with the node that would send it again. None is sent for who seems dead.
@@ -91,14 +91,14 @@ func (w *simWorld) heardAlert(n *simNode, a Alert) {
 			}
 		}
 		s.nothingOn(a.Node)
-	case AlertResetDone: // it may have taken groups since its death was told, from a node that lived and has them still
+	case model.AlertResetDone: // it may have taken groups since its death was told, from a node that lived and has them still
 		s.nothingOn(a.Node)
 		return
-	case AlertNodeBack:
+	case model.AlertNodeBack:
 		s.dead[a.Node] = false
-	case AlertSplit:
+	case model.AlertSplit:
 		clear(s.dead)
-	case AlertMoved:
+	case model.AlertMoved:
 		s.runs[a.Group], s.saw[a.Group] = a.To, []simRun{{node: n.i, boot: n.boot}}
 	default:
 		return

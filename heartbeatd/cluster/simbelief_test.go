@@ -4,11 +4,10 @@ import (
 	"fmt"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
-
-	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // people are told of two nodes, and believe what they hear.
@@ -24,14 +23,14 @@ func people() (w *simWorld, tells func(node int, a Alert)) {
 // A device lied to node1, which takes what node2 has still. Then node2 resets node1.
 func TestPeopleBelieveAReset(t *testing.T) {
 	w, tells := people()
-	tells(2, Alert{Event: AlertNodeDead, Node: "node1"})
-	tells(1, Alert{Event: AlertNodeDead, Node: "node2"})
-	tells(1, Alert{Event: AlertResetDone, Node: "node2"})
-	tells(1, Alert{Event: AlertMoved, Node: "node1", Group: "b", From: "node2", To: "node1"})
+	tells(2, Alert{Event: model.AlertNodeDead, Node: "node1"})
+	tells(1, Alert{Event: model.AlertNodeDead, Node: "node2"})
+	tells(1, Alert{Event: model.AlertResetDone, Node: "node2"})
+	tells(1, Alert{Event: model.AlertMoved, Node: "node1", Group: "b", From: "node2", To: "node1"})
 	if on := w.alerts.runs["b"]; on != "node1" {
 		t.Errorf("people believe b to run on %q, they were told node1", on)
 	}
-	tells(2, Alert{Event: AlertResetDone, Node: "node1"})
+	tells(2, Alert{Event: model.AlertResetDone, Node: "node1"})
 	if on := w.alerts.runs["b"]; on != "" {
 		t.Errorf("people believe b to run on %s, which was reset", on)
 	}
@@ -40,7 +39,7 @@ func TestPeopleBelieveAReset(t *testing.T) {
 // Only node1 knows that people were told of the death of node2.
 func TestNobodyKnowsWhatPeopleBelieve(t *testing.T) {
 	w, tells := people()
-	tells(1, Alert{Event: AlertNodeDead, Node: "node2"})
+	tells(1, Alert{Event: model.AlertNodeDead, Node: "node2"})
 	if !w.known("node2") {
 		t.Error("node1 has to tell that node2 is back")
 	}

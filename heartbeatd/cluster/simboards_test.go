@@ -5,11 +5,9 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-
-	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-
 	"example.org/classicha.git/heartbeatd/catalog/fence"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // drawBoards gives each machine a management board, which resets that machine whatever name it is told,

@@ -6,8 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
@@ -167,7 +166,7 @@ func (w *simWorld) checkRest() {
 			}
 			continue
 		}
-		failsBack := w.base.AutoFailback == FailbackLegacy || w.base.AutoFailback == FailbackOn
+		failsBack := w.base.AutoFailback == model.FailbackLegacy || w.base.AutoFailback == model.FailbackOn
 		if failsBack && on[0] != gr.Home && !w.isHeldUp(g) && !w.except(exceptions{movedForAReason: w.commands}) {
 			w.fail("H2: group %d runs on %s at the end, its home is %s", g, on[0], gr.Home)
 		}
@@ -188,6 +187,6 @@ func (w *simWorld) stopHasFailed(g int) bool { return w.except(exceptions{failed
 // waitsForPerson: a stop of the group has failed, and a node shows that. It cannot know that nothing of it runs.
 func (w *simWorld) waitsForPerson(g int) bool {
 	return w.stuck[g] && slices.ContainsFunc(w.nodes, func(n *simNode) bool {
-		return n.core != nil && n.inputs.hasFailed(Release, g) && n.core.groups.Here[g].State == model.GroupStuck
+		return n.core != nil && n.inputs.hasFailed(model.Release, g) && n.core.groups.Here[g].State == model.GroupStuck
 	})
 }

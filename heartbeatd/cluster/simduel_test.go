@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/failover"
-
-	"example.org/classicha.git/heartbeatd/catalog/fence"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // In a part of the seeds with fencing the nodes have a stonith_delay. When all is well at the end, a cut parts them, all at
@@ -83,7 +83,7 @@ func (w *simWorld) parting() {
 		w.commands = true
 		w.After(w.Between(0, 3*time.Second), func() {
 			w.forgetMoves()
-			n.event(Standby{Class: HoldAll})
+			n.event(Standby{Class: model.HoldAll})
 		})
 	}
 	w.RunUntil(w.Now() + w.Between(time.Second, 4*time.Second))
@@ -178,7 +178,7 @@ func (w *simWorld) part(cut bool) {
 
 func (w *simWorld) mirrors(connection string) {
 	for _, n := range w.nodes {
-		n.event(Mirrors{List: []MirrorView{{Group: w.base.Groups[0].Key, Name: "r0", Connection: connection, Disk: "UpToDate", PeerDisk: "UpToDate"}}})
+		n.event(Mirrors{List: []model.MirrorView{{Group: w.base.Groups[0].Key, Name: "r0", Connection: connection, Disk: "UpToDate", PeerDisk: "UpToDate"}}})
 	}
 }
 

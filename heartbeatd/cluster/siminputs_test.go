@@ -5,15 +5,16 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // simInputs records what the simulator has delivered to one incarnation of a daemon. The checkers take their exceptions
 // from it, so that a core with a wrong belief cannot excuse itself.
 type simInputs struct {
 	stopRequested bool
-	jobs          map[uint64]Run       // These are the jobs that the daemon has started.
-	failed        map[int]JobKind      // The last start or stop of these groups has failed.
-	heard         map[string]simStatus // This is the newest status from each node.
+	jobs          map[uint64]Run        // These are the jobs that the daemon has started.
+	failed        map[int]model.JobKind // The last start or stop of these groups has failed.
+	heard         map[string]simStatus  // This is the newest status from each node.
 	// mustFence has the nodes against which an agent was started, until an input arrives that may end the operation.
 	mustFence map[string]bool
 }
@@ -25,11 +26,11 @@ type simStatus struct {
 }
 
 // restart begins the record of a new incarnation, which inherits the failed stops that are in its saved state.
-func (in *simInputs) restart(groups []Group, saved Saved) {
-	*in = simInputs{jobs: map[uint64]Run{}, failed: map[int]JobKind{}, heard: map[string]simStatus{}, mustFence: map[string]bool{}}
+func (in *simInputs) restart(groups []model.Group, saved model.Saved) {
+	*in = simInputs{jobs: map[uint64]Run{}, failed: map[int]model.JobKind{}, heard: map[string]simStatus{}, mustFence: map[string]bool{}}
 	for g, group := range groups {
-		if slices.ContainsFunc(saved.Stuck, func(s SavedStuck) bool { return s.Group == group.Key }) {
-			in.failed[g] = Release
+		if slices.ContainsFunc(saved.Stuck, func(s model.SavedStuck) bool { return s.Group == group.Key }) {
+			in.failed[g] = model.Release
 		}
 	}
 }
@@ -46,7 +47,7 @@ func (in *simInputs) record(n *simNode, ev Event) {
 		in.recordFrame(n, ev.Frame)
 	case JobDone:
 		job := in.jobs[ev.Job]
-		if job.Kind != Acquire && job.Kind != Release {
+		if job.Kind != model.Acquire && job.Kind != model.Release {
 			return
 		}
 		for _, g := range job.Groups {
@@ -84,7 +85,7 @@ func (in *simInputs) recordFrame(n *simNode, frame []byte) {
 }
 
 // hasFailed reports whether the last start or stop of group g was of this kind, and has failed.
-func (in *simInputs) hasFailed(kind JobKind, g int) bool {
+func (in *simInputs) hasFailed(kind model.JobKind, g int) bool {
 	last, failed := in.failed[g]
 	return failed && last == kind
 }

@@ -5,7 +5,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
-
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/internal/random"
 )
 
@@ -14,9 +14,9 @@ import (
 
 // simMaintenance is what a node has on its disk.
 type simMaintenance struct {
-	Maintenance
-	left   *Saved // what it held
-	others []LeftRunning
+	model.Maintenance
+	left   *model.Saved // what it held
+	others []model.LeftRunning
 	tries  int
 }
 
@@ -72,7 +72,7 @@ func (n *simNode) maintained(a MaintainDone) {
 }
 
 // begin gives a new run of the daemon what an earlier one has left. What one tells that executes itself again is newer.
-func (m *simMaintenance) begin(n *simNode, saved *Saved, again bool) {
+func (m *simMaintenance) begin(n *simNode, saved *model.Saved, again bool) {
 	if !m.On() {
 		return
 	}
@@ -96,7 +96,7 @@ func (m *simMaintenance) powerOff() {
 }
 
 func (m *simMaintenance) check(n *simNode, does string) {
-	mayStop := does == Release.String() && (n.inputs.stopRequested || n.w.quorum != nil)
+	mayStop := does == model.Release.String() && (n.inputs.stopRequested || n.w.quorum != nil)
 	if m.On() && n.core != nil && !n.w.except(exceptions{shutdownInMaintenance: mayStop && n.core.life.Phase != lifecycle.Running}) {
 		n.w.fail("M4: %s is in maintenance: %s", n.name, does)
 	}

@@ -7,13 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
-
 	"example.org/classicha.git/internal/sim"
 	"example.org/classicha.git/tests/kit/seeds"
 )
@@ -98,7 +96,7 @@ func TestMutationsOfCompany(t *testing.T) {
 func waitsForCompany(before time.Duration, broken mutation.Rule) bool {
 	cfg := testConfig("node2", "node1", "node3", "node4", "node5")
 	cfg.Fencing = true
-	n := New(cfg, 1, Saved{})
+	n := New(cfg, 1, model.Saved{})
 	n.cfg.Broken, n.clock.Now = broken, t0
 	for _, p := range n.roster.Nodes {
 		setHeard(p, model.StatusActive)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -106,7 +106,7 @@ func (n *simNode) checkGivingWay(logged string) {
 }
 
 // execTime draws the time of a restart in place. A reload can use most of its extended stop time.
-func (n *simNode) execTime(saved Saved) time.Duration {
+func (n *simNode) execTime(saved model.Saved) time.Duration {
 	d := n.w.Between(20*time.Millisecond, 300*time.Millisecond)
 	if saved.StopTimeExtended && n.w.seed%2 == 0 {
 		d *= 30

@@ -3,9 +3,8 @@ package cluster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file has the simulation's networks that lose service addresses, and compares what each
@@ -22,7 +21,7 @@ func (w *simWorld) loseAddresses(chaos time.Duration) {
 			if n.active[g] && !n.gone[g] {
 				w.note("%s: the address of group %d is gone", n.name, g)
 				n.gone[g] = true
-				n.tellAddress(g, Place(w.Intn(3)))
+				n.tellAddress(g, model.Place(w.Intn(3)))
 			}
 		})
 	}
@@ -30,7 +29,7 @@ func (w *simWorld) loseAddresses(chaos time.Duration) {
 
 // tellAddress is what the daemon says of a group's address, now and until it is there again. What
 // it saw may arrive when the group is being stopped.
-func (n *simNode) tellAddress(g int, p Place) {
+func (n *simNode) tellAddress(g int, p model.Place) {
 	ev := Addresses{Group: g}
 	if n.gone[g] {
 		ev.Missing, ev.Place = []string{"address"}, p
@@ -47,7 +46,7 @@ func (n *simNode) tellAddress(g int, p Place) {
 	}
 	n.w.After(n.w.Between(time.Second, 10*time.Second), func() {
 		if n.gone[g] {
-			n.tellAddress(g, PlaceReady)
+			n.tellAddress(g, model.PlaceReady)
 		}
 	})
 }
@@ -92,7 +91,7 @@ func (w *simWorld) checkPicture() {
 				continue
 			}
 			v := n.core.View().Groups[g]
-			if wrong := (v.State == GroupRunning.String()) != (on > 0) || v.Assumed; wrong && !w.stopHasFailed(g) {
+			if wrong := (v.State == model.GroupRunning.String()) != (on > 0) || v.Assumed; wrong && !w.stopHasFailed(g) {
 				w.fail("H6: %s shows group %d as %s on %q at the end, it runs on %d nodes", n.name, g, v.State, v.Owner, on)
 			}
 		}

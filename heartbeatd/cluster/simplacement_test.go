@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/internal/random"
 )
 
@@ -50,7 +50,7 @@ func (w *simWorld) drawPlacement() {
 	}
 }
 
-func (n *simNode) placementBegins(saved Saved) {
+func (n *simNode) placementBegins(saved model.Saved) {
 	n.place = simPlacement{started: n.w.Now(), waits: n.w.base.WaitForPeer > 0 && (len(saved.Groups) == 0 || saved.Found || saved.Maintenance.On())}
 }
 

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-
 	"example.org/classicha.git/heartbeatd/catalog/fence"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -44,7 +44,7 @@ func TestSimulationBucket(t *testing.T) {
 
 func (w *simWorld) drawQuorum() {
 	wanted := slices.Contains(quorumMutations, w.mutation) || quorumScenes[w.mutation] != nil
-	if len(w.nodes) < 2 || w.seed%5 != 2 && !wanted && w.poll == 0 || w.base.AutoFailback == FailbackLegacy {
+	if len(w.nodes) < 2 || w.seed%5 != 2 && !wanted && w.poll == 0 || w.base.AutoFailback == model.FailbackLegacy {
 		return
 	}
 	q := &simQuorum{rng: rand.New(rand.NewPCG(w.seed, 2)), cut: make([]time.Duration, len(w.nodes))}
@@ -252,7 +252,7 @@ func (w *simWorld) newLines(within time.Duration) {
 }
 
 // readLines is what the daemon does with them at its start: those that held last are on its disk.
-func (n *simNode) readLines(c *Config) {
+func (n *simNode) readLines(c *model.Config) {
 	if n.w.quorum == nil {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
@@ -49,7 +50,7 @@ func (w *simWorld) noteWork(a Action) {
 			return
 		}
 	case Log:
-		if a.Level == Debug {
+		if a.Level == model.Debug {
 			return
 		}
 	case Run, Alert, Fence:

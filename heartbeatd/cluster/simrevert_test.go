@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -23,7 +24,7 @@ type simSnapshot struct {
 	mind     quorum.Mind
 	counter  uint64
 	known    map[string]uint64
-	promises map[string]Promise
+	promises map[string]model.Promise
 }
 
 func (w *simWorld) planRevert(chaos time.Duration) {

@@ -4,13 +4,14 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // rareScenes stage what the random faults bring about only once in many thousand seeds. Each has two nodes, of which home
 // is the preferred node of all groups, and begins before they are powered on.
 var rareScenes = map[mutation.Rule]func(w *simWorld, home, other *simNode){
 	mutation.ForgetReturn: func(w *simWorld, _, other *simNode) {
-		w.base.AutoFailback, w.commands = FailbackLegacy, true
+		w.base.AutoFailback, w.commands = model.FailbackLegacy, true
 		w.After(20*time.Second, func() { w.cut(other, true, true, false, 15*time.Second) })
 		w.After(34990*time.Millisecond, func() { // The maintenance ends before home hears of it.
 			lasts := w.base.Keepalive * 5 / 4
@@ -20,7 +21,7 @@ var rareScenes = map[mutation.Rule]func(w *simWorld, home, other *simNode){
 		})
 	},
 	mutation.ReturnUnheard: func(w *simWorld, home, other *simNode) {
-		w.base.AutoFailback, w.base.FailbackDelay = FailbackOn, 15*time.Second
+		w.base.AutoFailback, w.base.FailbackDelay = model.FailbackOn, 15*time.Second
 		w.After(10*time.Second, func() { home.crash(10 * time.Second) })
 		w.After(30*time.Second, func() { other.pause(20 * time.Second) })
 		w.After(31*time.Second, func() { home.crash(5 * time.Second) })

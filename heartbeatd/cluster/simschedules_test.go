@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // quietPair returns a simulated cluster of two nodes without fencing or faults. Each node prefers one group.
@@ -13,10 +14,10 @@ func quietPair() *simWorld {
 	for w.draw(); len(w.nodes) != 2 || len(w.base.Groups) < 2; w.draw() {
 		w.nodes = nil
 	}
-	w.base.AutoFailback, w.base.Fencing = FailbackOff, false
+	w.base.AutoFailback, w.base.Fencing = model.FailbackOff, false
 	w.base.Ipfail, w.base.Ping = false, nil
 	w.base.Keepalive, w.base.Deadtime, w.base.Warntime, w.base.Initdead = time.Second, 10*time.Second, 5*time.Second, 20*time.Second
-	w.base.Groups = []Group{{Home: "node1", Key: "A"}, {Home: "node2", Key: "B"}}
+	w.base.Groups = []model.Group{{Home: "node1", Key: "A"}, {Home: "node2", Key: "B"}}
 	w.fenceOK, w.slow, w.stuckP = 1, 0, 0
 	for _, n := range w.nodes {
 		n.active, n.crashed, n.gone, n.watched = make([]bool, 2), make([]bool, 2), make([]bool, 2), make([]bool, 2)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -38,9 +38,9 @@ func (n *simNode) rc(a RunRC) {
 		for g, gr := range w.base.Groups {
 			switch {
 			case st == "dead" && gr.Home == src: // mach_down
-				n.byHand(Acquire, g, FromRC, 0)
+				n.byHand(model.Acquire, g, FromRC, 0)
 			case st == "active" && gr.Home == src && w.scriptDice.Intn(2) == 0: // "it is back, it gets its own"
-				n.byHand(Release, g, FromRC, 0)
+				n.byHand(model.Release, g, FromRC, 0)
 			}
 		}
 		n.fromScript("t", "resource", "rsc_hold", "foreign", "info", "mach_down")
@@ -55,7 +55,7 @@ func (n *simNode) fromScript(kv ...string) {
 }
 
 // byHand is one call of ResourceManager. It asks again while heartbeat is busy.
-func (n *simNode) byHand(k JobKind, g int, from Caller, tries int) {
+func (n *simNode) byHand(k model.JobKind, g int, from Caller, tries int) {
 	w := n.w
 	if n.core == nil || tries > 100 {
 		return
@@ -66,12 +66,12 @@ func (n *simNode) byHand(k JobKind, g int, from Caller, tries int) {
 		if v == HandBusy && n.boot == boot {
 			w.After(300*time.Millisecond, func() { n.byHand(k, g, from, tries+1) })
 		}
-		if k == Release && from == FromPerson && (v == HandDone || v == HandFailed) {
+		if k == model.Release && from == FromPerson && (v == HandDone || v == HandFailed) {
 			w.byHandStopped[g] = true // after a stop that failed it may run there, until a person has looked
 		}
 	}
 	w.note("%s: somebody (%d) wants to %s group %d", n.name, from, k, g)
-	if k == Release && w.services != nil {
+	if k == model.Release && w.services != nil {
 		delete(w.services.leaving, g) // it is not the monitor that stops it
 	}
 	n.event(ByHand{ID: id, Kind: k, Groups: []int{g}, From: from})
@@ -83,9 +83,9 @@ func (w *simWorld) people(chaos time.Duration) {
 		return
 	}
 	for range w.scriptDice.Intn(6) {
-		k, g, n := Acquire, w.scriptDice.Intn(len(w.base.Groups)), w.nodes[w.scriptDice.Intn(len(w.nodes))]
+		k, g, n := model.Acquire, w.scriptDice.Intn(len(w.base.Groups)), w.nodes[w.scriptDice.Intn(len(w.nodes))]
 		if w.scriptDice.Intn(4) == 0 {
-			k = Release
+			k = model.Release
 		}
 		w.After(w.scriptDelay(chaos), func() { n.byHand(k, g, FromPerson, 0) })
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
@@ -62,7 +62,7 @@ func (w *simWorld) drawServices() {
 	for g := range w.base.Groups {
 		gr := &w.base.Groups[g]
 		gr.Resources = append(gr.Resources, fmt.Sprintf("Service::%c", 'a'+g))
-		w.base.Monitors = append(w.base.Monitors, Monitor{Group: g, Resource: 1, Rule: r, OwnCheck: w.seed%2 == 1})
+		w.base.Monitors = append(w.base.Monitors, model.Monitor{Group: g, Resource: 1, Rule: r, OwnCheck: w.seed%2 == 1})
 	}
 }
 
@@ -196,7 +196,7 @@ func (w *simWorld) jobOf(n *simNode, a Run) {
 		if k := [2]int{n.i, g}; w.services.asked[k] > 0 && n.core != nil && n.core.asks(g) {
 			w.fail("M4: %s asks the service of group %d during a job of it", n.name, g)
 		}
-		if a.Kind == Acquire && !n.active[g] {
+		if a.Kind == model.Acquire && !n.active[g] {
 			k := [2]int{n.i, g}
 			if w.services.sick[k] == crashed {
 				w.services.sick[k] = healthy

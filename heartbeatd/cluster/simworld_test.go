@@ -7,12 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-
+	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-
-	"example.org/classicha.git/heartbeatd/catalog/fence"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/random"
@@ -28,7 +26,7 @@ type simWorld struct {
 	seed     uint64
 	course   course
 	nodes    []*simNode
-	base     Config
+	base     model.Config
 	media    []string
 	chaos    time.Duration   // when the faults end
 	worked   time.Duration   // when a node last did something beside its routine
@@ -128,17 +126,17 @@ type simNode struct {
 	liars     map[int]bool // boards that are tried last
 	used      map[int]int  // the board that a node was reset with last
 
-	mind      quorum.Mind // on its disk
-	lines     *Quorum     // there, too: no_quorum and witness as they hold
-	promises  map[string]Promise
+	mind      quorum.Mind   // on its disk
+	lines     *model.Quorum // there, too: no_quorum and witness as they hold
+	promises  map[string]model.Promise
 	counter   uint64
 	reverts   simReverts
 	asker     quorum.Asker
-	unwritten *Unwritten    // in /run
-	confirmed time.Time     // of a daemon that was killed
-	bites     time.Duration // when the watchdog resets it at the latest; 0: in its usual time
-	joined    time.Duration // when it last took part again after it went on alone
-	began     time.Duration // when its daemon started
+	unwritten *model.Unwritten // in /run
+	confirmed time.Time        // of a daemon that was killed
+	bites     time.Duration    // when the watchdog resets it at the latest; 0: in its usual time
+	joined    time.Duration    // when it last took part again after it went on alone
+	began     time.Duration    // when its daemon started
 }
 
 func (w *simWorld) fail(format string, args ...any) {
@@ -180,30 +178,30 @@ func (w *simWorld) draw() {
 	if w.Chance(0.5) {
 		w.media = append(w.media, "/dev/ttyS0")
 	}
-	c := Config{
+	c := model.Config{
 		Links: w.media, Keepalive: ka, Deadtime: dead, Warntime: dead / 2,
 		Initdead: max(2*dead, 5*time.Second), Deadping: dead, MaxRexmitDelay: 250 * time.Millisecond, HopFudge: 1,
 		Keys: w.keys, Netstring: w.Chance(0.3), LogBadPack: true,
-		AutoFailback: Failback(w.Intn(3)), Fencing: w.Chance(0.5),
+		AutoFailback: model.Failback(w.Intn(3)), Fencing: w.Chance(0.5),
 	}
 	if w.Chance(0.3) {
-		c.AutoFailback = FailbackOn
+		c.AutoFailback = model.FailbackOn
 	}
-	if w.perGroup != nil && c.AutoFailback == FailbackLegacy {
-		c.AutoFailback = FailbackOff
+	if w.perGroup != nil && c.AutoFailback == model.FailbackLegacy {
+		c.AutoFailback = model.FailbackOff
 	}
 	for i := range count {
 		c.Nodes = append(c.Nodes, fmt.Sprintf("node%d", i+1))
 	}
 	for g := range 1 + w.Intn(4) {
-		c.Groups = append(c.Groups, Group{Home: c.Nodes[w.Intn(count)], Key: fmt.Sprintf("Rsc::%c", 'a'+g), Resources: []string{fmt.Sprintf("Rsc::%c", 'a'+g)}})
+		c.Groups = append(c.Groups, model.Group{Home: c.Nodes[w.Intn(count)], Key: fmt.Sprintf("Rsc::%c", 'a'+g), Resources: []string{fmt.Sprintf("Rsc::%c", 'a'+g)}})
 	}
 	if count == 2 && w.Chance(0.3) {
-		c.Ipfail = c.AutoFailback != FailbackLegacy
-		c.Ping = []PingNode{{Name: "10.0.0.254"}, {Name: "gateways", Kind: "ping_group"}}[:1+w.Intn(2)]
+		c.Ipfail = c.AutoFailback != model.FailbackLegacy
+		c.Ping = []model.PingNode{{Name: "10.0.0.254"}, {Name: "gateways", Kind: "ping_group"}}[:1+w.Intn(2)]
 	}
 	if w.mutation == mutation.IgnoreIsStable { // Only a failback shows it.
-		c.AutoFailback = FailbackOn
+		c.AutoFailback = model.FailbackOn
 	}
 	w.base = c
 	w.base.Alerts = w.seed%2 == 0
@@ -222,10 +220,10 @@ func (w *simWorld) draw() {
 	}
 }
 
-func (n *simNode) start(saved Saved) { n.startWith(saved, false) }
+func (n *simNode) start(saved model.Saved) { n.startWith(saved, false) }
 
 // startWith begins a run of the daemon; again: the last one has executed itself.
-func (n *simNode) startWith(saved Saved, again bool) {
+func (n *simNode) startWith(saved model.Saved, again bool) {
 	w := n.w
 	n.gen++
 	n.boot++
@@ -252,7 +250,7 @@ func (n *simNode) startWith(saved Saved, again bool) {
 		c.Initdead = c.Deadtime
 	}
 	n.maint.begin(n, &saved, again)
-	if saved.Held == HoldNone && len(saved.Groups)+len(saved.Idle) == 0 {
+	if saved.Held == model.HoldNone && len(saved.Groups)+len(saved.Idle) == 0 {
 		for g, on := range n.active { // the daemon asks every script what runs
 			if on {
 				saved.Groups, saved.Found = append(saved.Groups, c.Groups[g].Key), true
@@ -261,7 +259,7 @@ func (n *simNode) startWith(saved Saved, again bool) {
 	}
 	for g := range n.watched {
 		key := c.Groups[g].Key
-		n.watched[g] = slices.Contains(saved.Groups, key) && !slices.ContainsFunc(saved.Stuck, func(s SavedStuck) bool { return s.Group == key })
+		n.watched[g] = slices.Contains(saved.Groups, key) && !slices.ContainsFunc(saved.Stuck, func(s model.SavedStuck) bool { return s.Group == key })
 	}
 	for _, dead := range saved.Dead {
 		w.alerts.knows(n, dead)
@@ -445,16 +443,16 @@ func (n *simNode) carryOut(a Action) {
 		n.inputs.jobs[a.Job] = a
 		n.maint.check(n, a.Kind.String())
 		switch a.Kind {
-		case Acquire:
+		case model.Acquire:
 			n.startsHere(a.Groups)
-		case Release:
+		case model.Release:
 			w.released(n, a.Groups)
 		}
 		w.jobOf(n, a)
 		switch a.Kind {
-		case Restore:
+		case model.Restore:
 			n.restore(a)
-		case Restart:
+		case model.Restart:
 			n.restart(a)
 		default:
 			n.run(a)
@@ -499,11 +497,11 @@ func (n *simNode) carryOut(a Action) {
 		if is.Witness != n.lines.Witness {
 			n.asker = quorum.Asker{Node: n.name, Run: n.gen}
 		}
-		n.lines = &Quorum{Policy: is.Policy, Time: is.Time, Witness: is.Witness, Poll: is.Poll, Mind: is.Mind}
+		n.lines = &model.Quorum{Policy: is.Policy, Time: is.Time, Witness: is.Witness, Poll: is.Poll, Mind: is.Mind}
 	case Reexec:
 		for g := range n.core.groups.Here {
 			s := n.core.groups.Here[g].State
-			if n.inputs.hasFailed(Acquire, g) && s == model.GroupFailed {
+			if n.inputs.hasFailed(model.Acquire, g) && s == model.GroupFailed {
 				w.byHandStopped[g] = true // the log says how to start it
 			}
 		}
@@ -559,16 +557,16 @@ func (n *simNode) run(a Run) {
 	}
 	w.note("%s: %s %v", n.name, a.Kind, a.Groups)
 	for _, g := range a.Groups {
-		if a.Kind == Adapt {
+		if a.Kind == model.Adapt {
 			if !n.active[g] && !w.stopHasFailed(g) {
 				w.fail("H1: %s completes group %d, which does not run there", n.name, g)
 			}
 			step(took(), func() {})
-		} else if a.Kind == Acquire {
+		} else if a.Kind == model.Acquire {
 			step(0, func() {
 				w.activate(n, g)
 				n.gone[g] = false
-				n.event(GroupChanged{g, GroupStarting})
+				n.event(GroupChanged{g, model.GroupStarting})
 			})
 			bad := w.broken[fmt.Sprint(n.i, "/", g)]
 			if !bad && w.doesNotStart(n, g) {
@@ -579,7 +577,7 @@ func (n *simNode) run(a Run) {
 			step(took(), func() {
 				if !bad {
 					n.watched[g] = true
-					n.event(GroupChanged{g, GroupRunning})
+					n.event(GroupChanged{g, model.GroupRunning})
 				}
 			})
 			if bad {
@@ -603,12 +601,12 @@ func (n *simNode) run(a Run) {
 			step(0, func() { n.watched[g] = false })
 			step(took(), func() {
 				w.deactivate(n, g)
-				n.event(GroupChanged{g, GroupStopped})
+				n.event(GroupChanged{g, model.GroupStopped})
 			})
 		}
 	}
 	step(0, func() { n.event(JobDone{Job: a.Job, Failed: failed, Parts: parts, Reason: "start failed"}) })
-	if a.Kind == Release && w.Chance(w.stuckP) && len(a.Groups) > 0 {
+	if a.Kind == model.Release && w.Chance(w.stuckP) && len(a.Groups) > 0 {
 		// A resource that does not stop: the machine reboots itself at once.
 		w.After(at/2, func() {
 			if n.boot == boot && n.power {
@@ -636,7 +634,7 @@ func (n *simNode) kill(down time.Duration) {
 	n.watchdog(down)
 	n.w.After(down, func() {
 		if n.boot == boot && n.power && n.core == nil {
-			n.start(Saved{})
+			n.start(model.Saved{})
 		}
 	})
 }
@@ -699,7 +697,7 @@ func (n *simNode) powerOn() {
 			n.noAddress = n.booting
 		}
 	}
-	n.start(Saved{})
+	n.start(model.Saved{})
 }
 
 // noNetwork is what the daemon says while no medium has a network.

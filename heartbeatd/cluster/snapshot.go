@@ -7,9 +7,10 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // This file builds the View, including the differences between the nodes' files (package filecompare).
@@ -57,9 +58,9 @@ func (n *Node) View() View {
 	n.viewPeerWait(&v)
 	n.viewFailback(&v)
 	n.viewFailover(&v)
-	v.Failures = model.Map(n.failedOps.AddStarts(model.Map(v.Failures, importFailure)), exportFailure)
+	v.Failures = n.failedOps.AddStarts(v.Failures)
 	if n.selfstop.Pause.Stage != arbiter.NotPaused {
-		v.addTrouble(Trouble{Node: v.Node, Kind: "groups_paused", Subject: v.Node, Critical: true, Text: n.selfstop.Pause.Reason})
+		v.addTrouble(problem.Trouble{Node: v.Node, Kind: "groups_paused", Subject: v.Node, Critical: true, Text: n.selfstop.Pause.Reason})
 	}
 	n.viewQuorum(&v)
 	n.viewNotStarted(&v)
@@ -108,7 +109,7 @@ func (n *Node) warn(v *View) {
 			continue
 		}
 		if p.Status == model.StatusDead {
-			add(KindNodeDead, p.Name, "node %s is dead", p.Name)
+			add(model.KindNodeDead, p.Name, "node %s is dead", p.Name)
 		} else if p.IgnoresChallenges() {
 			add("node_unverified", p.Name, "node %s sends packets but does not answer challenges: its messages are ignored", p.Name)
 		} else if p.WasHeard() {
@@ -119,32 +120,32 @@ func (n *Node) warn(v *View) {
 				}
 			}
 			if len(down) > 0 {
-				add(KindLinkDead, p.Name, "no heartbeats are received from node %s on %s", p.Name, strings.Join(down, ", "))
+				add(model.KindLinkDead, p.Name, "no heartbeats are received from node %s on %s", p.Name, strings.Join(down, ", "))
 			}
 		}
 		for i := range p.Links {
 			if l := &p.Links[i]; l.Health.Faulty() {
 				text := fmt.Sprintf("link %s to node %s is FAULTY: it went down %d times", l.Name, p.Name, l.Health.Stats().Downs)
-				v.warn(Trouble{Kind: KindLinkFaulty, Subject: p.Name + " " + l.Name, Text: text}.advise(`after the repair, run "hb link reset"`))
+				v.warn(problem.Trouble{Kind: model.KindLinkFaulty, Subject: p.Name + " " + l.Name, Text: text}.Advise(problem.AfterSemicolon, `after the repair, run "hb link reset"`))
 			} else if l.Up && p.Alive() && l.Health.Lossy() {
 				add("link_lossy", p.Name+" "+l.Name, "link %s loses packets from %s to %s (see hb link)", l.Name, p.Name, n.cfg.Node)
 			}
 		}
 		if p.FencePending() {
-			v.warn(Trouble{Kind: "fence_pending", Subject: p.Name, Text: p.Fence().Describe(p.Name)}.advise(v.advice(p)))
+			v.warn(problem.Trouble{Kind: "fence_pending", Subject: p.Name, Text: p.Fence().Describe(p.Name)}.Advise(problem.AfterSemicolon, v.advice(p)))
 		}
 	}
 	for _, p := range n.roster.Pings {
 		if p.Status == model.StatusDead {
-			add(KindPingDead, p.Name, "ping node %s does not answer", p.Name)
+			add(model.KindPingDead, p.Name, "ping node %s does not answer", p.Name)
 		}
 	}
 	for i := range n.groups.Here {
 		switch n.groups.Here[i].State {
 		case model.GroupFailed:
-			add(KindGroupFailed, n.cfg.Groups[i].Key, "group %s could not be started on %s", n.cfg.Groups[i].Label(), n.cfg.Node)
+			add(model.KindGroupFailed, n.cfg.Groups[i].Key, "group %s could not be started on %s", n.cfg.Groups[i].Label(), n.cfg.Node)
 		case model.GroupStuck:
-			add(KindStopFailed, n.cfg.Groups[i].Key, "group %s could not be stopped on %s", n.cfg.Groups[i].Label(), n.cfg.Node)
+			add(model.KindStopFailed, n.cfg.Groups[i].Key, "group %s could not be stopped on %s", n.cfg.Groups[i].Label(), n.cfg.Node)
 		}
 	}
 }
@@ -156,7 +157,7 @@ func (n *Node) viewPolicy(v *View) {
 		v.Warn("peer_restarted", n.roster.Other().Name, "node "+n.roster.Other().Name+" restarted without a clean shutdown: its earlier resources may still run there")
 	}
 	if s.Contested {
-		v.addTrouble(Trouble{Node: v.Node, Kind: "ownership_contested", Subject: n.roster.Other().Name, Critical: true, Text: "both nodes may run the same resources"})
+		v.addTrouble(problem.Trouble{Node: v.Node, Kind: "ownership_contested", Subject: n.roster.Other().Name, Critical: true, Text: "both nodes may run the same resources"})
 	}
 	for i := range v.Nodes {
 		if class, known := s.Holds[v.Nodes[i].Name]; known {
@@ -203,9 +204,6 @@ func (n *Node) drift() []DriftView {
 	return list
 }
 
-// KindFilesUnknown is the problem of files that must be equal on all nodes but cannot be read on one of them.
-const KindFilesUnknown = filecompare.KindUnknown
-
 // maxFileFindings bounds the files of each peer in the JSON status and the metrics.
 const maxFileFindings = 100
 
@@ -227,7 +225,7 @@ func (n *Node) viewFiles(v *View) {
 			continue
 		}
 		v.Nodes[p.Index].FilesPending = n.files.Pending(p.Index)
-		for _, t := range model.Map(n.files.Troubles(p.Index), exportTrouble) {
+		for _, t := range n.files.Troubles(p.Index) {
 			if !slices.Contains(v.Troubles, t) {
 				v.addTrouble(t)
 			}

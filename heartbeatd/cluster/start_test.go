@@ -8,21 +8,21 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/fencing"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/classic"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/pergroup"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // gateNode returns node1 of a settled cluster in which no peer holds anything. Its peer is node2, which prefers group 1.
-func gateNode(cfg Config) (*Node, *roster.Peer) {
+func gateNode(cfg model.Config) (*Node, *roster.Peer) {
 	cfg.Groups[1].Home = "node2"
-	n := New(cfg, 1, Saved{})
+	n := New(cfg, 1, model.Saved{})
 	n.clock.Now, n.clock.Started, n.life.Joined = t0, t0, true
 	for _, p := range n.roster.Others {
 		setCandidate(p, len(cfg.Groups))

@@ -3,6 +3,8 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -36,20 +38,20 @@ type View struct {
 
 	Quorum *QuorumView `json:"quorum,omitempty"` // with no_quorum freeze or stop
 
-	Nodes        []NodeView       `json:"nodes"`         // order of ha.cf, ping nodes last
-	Groups       []GroupView      `json:"groups"`        // order of haresources
-	FenceDevices []FenceDevice    `json:"fence_devices"` // that this node may use, in the order in which they are tried; set by the daemon
-	Mirrors      []MirrorView     `json:"mirrors"`       // of groups with drbddisk, as this node sees them
-	Checks       []CheckView      `json:"checks"`        // of monitors
-	Failures     []FailureView    `json:"failures"`      // that count: of groups that do not start or stop, and of checks
-	Troubles     []Trouble        `json:"troubles"`      // those that the groups suffer from, or will
-	Warnings     []string         `json:"warnings"`      // conditions that stand now
-	Counters     map[string]int64 `json:"counters"`      // dropped frames by cause, retransmissions, ...
+	Nodes        []NodeView          `json:"nodes"`         // order of ha.cf, ping nodes last
+	Groups       []GroupView         `json:"groups"`        // order of haresources
+	FenceDevices []FenceDevice       `json:"fence_devices"` // that this node may use, in the order in which they are tried; set by the daemon
+	Mirrors      []model.MirrorView  `json:"mirrors"`       // of groups with drbddisk, as this node sees them
+	Checks       []model.CheckView   `json:"checks"`        // of monitors
+	Failures     []model.FailureView `json:"failures"`      // that count: of groups that do not start or stop, and of checks
+	Troubles     []problem.Trouble   `json:"troubles"`      // those that the groups suffer from, or will
+	Warnings     []string            `json:"warnings"`      // conditions that stand now
+	Counters     map[string]int64    `json:"counters"`      // dropped frames by cause, retransmissions, ...
 
 	// Health is the verdict on everything else in the View. The daemon sets it.
 	Health *Health `json:"health,omitempty"`
 	// Causes classifies those of Warnings that are not also in Troubles. It is only used to make Health.
-	Causes []Trouble `json:"-"`
+	Causes []problem.Trouble `json:"-"`
 
 	Drift     []DriftView    `json:"drift"`
 	Disks     []DiskView     `json:"disks"`                   // of drbdd, or of the kernel's DRBD; set by the daemon
@@ -82,9 +84,9 @@ type NodeView struct {
 	// Fenced says that the node is dead and runs nothing, because it was fenced or has lost quorum. The daemon sets it.
 	Fenced bool `json:"fenced,omitempty"`
 
-	Maintenance *Maintenance `json:"maintenance,omitempty"` // hb_maint on
-	FencedBy    string       `json:"fenced_by,omitempty"`   // the node that is fencing it now
-	Alerts      bool         `json:"alerts,omitempty"`      // another node that has reported an alert line in its haext.cf
+	Maintenance *model.Maintenance `json:"maintenance,omitempty"` // hb_maint on
+	FencedBy    string             `json:"fenced_by,omitempty"`   // the node that is fencing it now
+	Alerts      bool               `json:"alerts,omitempty"`      // another node that has reported an alert line in its haext.cf
 
 	// PoweredOn says that the local node has powered this silent node on, and waits for it to boot.
 	PoweredOn bool `json:"powered_on,omitempty"`
@@ -111,31 +113,31 @@ type LinkView struct {
 	Name   string `json:"name"`   // eth0, /dev/ttyS0, a ping host
 	Status string `json:"status"` // up, dead
 
-	Faulty      bool      `json:"faulty"`                // it went down again and again
-	FaultySince time.Time `json:"faulty_since,omitzero"` //
-	Downs       int       `json:"downs"`                 // how often it went down lately
-	Packets     int64     `json:"packets"`               // that were sent to us on it
-	Lost        int64     `json:"lost"`                  // of them
-	LateMaxMS   int64     `json:"late_max_ms"`           // most that a heartbeat came late
-	Late        Lateness  `json:"late"`
+	Faulty      bool           `json:"faulty"`                // it went down again and again
+	FaultySince time.Time      `json:"faulty_since,omitzero"` //
+	Downs       int            `json:"downs"`                 // how often it went down lately
+	Packets     int64          `json:"packets"`               // that were sent to us on it
+	Lost        int64          `json:"lost"`                  // of them
+	LateMaxMS   int64          `json:"late_max_ms"`           // most that a heartbeat came late
+	Late        model.Lateness `json:"late"`
 }
 
 // GroupView is one line of haresources.
 type GroupView struct {
-	Key       string        `json:"key"`            // its second word
-	Home      string        `json:"home"`           // its first word
-	Name      string        `json:"name,omitempty"` // from haext.cf
-	Resources []string      `json:"resources"`
-	Owner     string        `json:"owner"`               // node that claims it; "" nobody or unknown
-	State     string        `json:"state"`               // stopped, starting, running, stopping, failed, unknown
-	Reason    string        `json:"reason"`              // why it failed, for people
-	FailedOn  []string      `json:"failed_on,omitempty"` // nodes that could not start it, while it runs nowhere
-	Failback  *FailbackView `json:"failback,omitempty"`  // with failback_delay
-	Assumed   bool          `json:"assumed,omitempty"`   // running as far as known: its owner tells no more than that it holds it
-	OutageMS  int64         `json:"outage_ms,omitempty"` // how long it was away the last time, 0 if that is not known; set by the daemon
-	AlsoOn    []string      `json:"also_on,omitempty"`   // nodes other than Owner that report it as running
-	Check     CheckResult   `json:"check,omitempty"`     // what its monitors say on Owner
-	CheckMS   int64         `json:"check_ms,omitempty"`  // the shortest interval plus timeout of its monitors
+	Key       string            `json:"key"`            // its second word
+	Home      string            `json:"home"`           // its first word
+	Name      string            `json:"name,omitempty"` // from haext.cf
+	Resources []string          `json:"resources"`
+	Owner     string            `json:"owner"`               // node that claims it; "" nobody or unknown
+	State     string            `json:"state"`               // stopped, starting, running, stopping, failed, unknown
+	Reason    string            `json:"reason"`              // why it failed, for people
+	FailedOn  []string          `json:"failed_on,omitempty"` // nodes that could not start it, while it runs nowhere
+	Failback  *FailbackView     `json:"failback,omitempty"`  // with failback_delay
+	Assumed   bool              `json:"assumed,omitempty"`   // running as far as known: its owner tells no more than that it holds it
+	OutageMS  int64             `json:"outage_ms,omitempty"` // how long it was away the last time, 0 if that is not known; set by the daemon
+	AlsoOn    []string          `json:"also_on,omitempty"`   // nodes other than Owner that report it as running
+	Check     model.CheckResult `json:"check,omitempty"`     // what its monitors say on Owner
+	CheckMS   int64             `json:"check_ms,omitempty"`  // the shortest interval plus timeout of its monitors
 
 	// Proofs are the evidence behind OK. The daemon sets them while the group runs.
 	Proofs []ProofView `json:"proofs,omitempty"`
@@ -148,7 +150,7 @@ type GroupView struct {
 	Unfit []UnfitView `json:"unfit,omitempty"`
 
 	// DataLoss is set if a takeover of the group by this node could lose acknowledged writes.
-	DataLoss DataLoss `json:"data_loss,omitzero"`
+	DataLoss model.DataLoss `json:"data_loss,omitzero"`
 
 	// NotStarted says why this node does not start the group. It is set while the group runs nowhere.
 	NotStarted *NotStartedView `json:"not_started,omitempty"`

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // These are the only hand-written tests that use the inside of the core. All others use the harness.

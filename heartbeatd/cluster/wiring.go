@@ -24,7 +24,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/vipmap"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/witnessclient"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/edits"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
@@ -33,6 +32,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/failover"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/selfstop"
+	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/clientnet"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
@@ -41,6 +41,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // mechanisms are the parts of a node that have state of their own but do not decide who owns a group. Each is a package
@@ -72,9 +73,9 @@ type mechanisms struct {
 }
 
 // wire builds the components, lowest first.
-func (n *Node) wire(cfg *Config) {
-	n.cfg, n.clock, n.policy = importConfig(cfg), &model.Clock{}, &policy.Current{}
-	n.log = eventlog.New(n.clock, func(level model.Level, text string) { n.do(Log{Level: Level(level), Text: text}) })
+func (n *Node) wire(cfg *model.Config) {
+	n.cfg, n.clock, n.policy = settings.New(cfg), &model.Clock{}, &policy.Current{}
+	n.log = eventlog.New(n.clock, func(level model.Level, text string) { n.do(Log{Level: level, Text: text}) })
 	n.life = lifecycle.New(n.cfg)
 	n.initMechanisms(cfg)
 	n.roster = roster.New(roster.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Endpoint: n.transport,
@@ -106,10 +107,10 @@ func (n *Node) wire(cfg *Config) {
 		SelfStop: n.selfstop, Gate: n.gate, Recovery: n.recovery, Holdings: n.holdings, Strays: n.strays, Policy: n.policy})
 }
 
-func (n *Node) initMechanisms(cfg *Config) {
+func (n *Node) initMechanisms(cfg *model.Config) {
 	l, f, out, q := n.cfg.Layout, facts{n}, outlet{n}, cfg.Quorum
 	nonce := model.FieldHeartbeatd + model.Hex(cfg.Generation) + "." + model.Hex(n.dice.Uint64())
-	serial := slices.ContainsFunc(cfg.Ways, func(w Way) bool { return w.Kind == "serial" })
+	serial := slices.ContainsFunc(cfg.Ways, func(w model.Way) bool { return w.Kind == "serial" })
 	n.mechanisms = mechanisms{
 		transport: transport.New(transport.Config{Generation: cfg.Generation, Nonce: nonce, Deadtime: cfg.Deadtime, MaxRexmitDelay: cfg.MaxRexmitDelay}, &n.dice, transportOutput{n}),
 		witness: witnessclient.New(witnessclient.Config{Node: cfg.Node, First: l.Self == 0, Keepalive: cfg.Keepalive, Deadtime: cfg.Deadtime},
@@ -125,9 +126,9 @@ func (n *Node) initMechanisms(cfg *Config) {
 		files:      filecompare.New(l, serial, cfg.Keepalive, f, out),
 		clones:     clone.New(l, clone.Config{Host: cfg.Host, Generation: cfg.Generation, Keepalive: cfg.Keepalive, Deadtime: cfg.Deadtime}, f, out),
 		silence:    silence.New(n.cfg.Ways, cfg.Deadtime),
-		ipfail:     ipfail.New(l, cfg.Keepalive, cfg.AutoFailback == FailbackOn, f, out),
+		ipfail:     ipfail.New(l, cfg.Keepalive, cfg.AutoFailback == model.FailbackOn, f, out),
 		clients:    apiclient.New(cfg.Node, out),
-		encryption: encryption.New(l, cfg.encryption(), f, out),
+		encryption: encryption.New(l, encryptionOf(cfg), f, out),
 		hints:      drbdhint.New(l, cfg.Keepalive, f, out),
 		linkHealth: linkhealth.NewTracker(cfg.Node, cfg.Keepalive, f, out),
 		reminder:   maintenance.NewReminder(cfg.Node, out),

@@ -234,7 +234,7 @@ func (p *haresParser) resource(w groupWord) (Resource, bool) {
 	case ipaddr.LooksLikeIPv4(w.text):
 		_, r.Args, _ = splitResource(catalog.IPaddr + "::" + w.text)
 		r.Script = catalog.IPaddr
-	case isIPv6Word(w.text):
+	case catalog.IsIPv6Word(w.text):
 		p.warn(w.pos, fmt.Sprintf("%s was read as IPv6addr::%s", w.text, w.text), "write IPv6addr::"+w.text+": Heartbeat 3.0.6 accepts the short form only for IPv4")
 		r.Script, r.Args = catalog.IPv6addr, []string{w.text}
 	case head == "":

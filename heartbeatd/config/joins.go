@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/catalog/ipaddr"
 )
 
@@ -56,7 +57,7 @@ func (p *haresParser) cutAt(before, word string) string {
 // isResource reports whether a word behind a "::" can stand alone: with arguments of
 // its own, or as the name of a script.
 func (p *haresParser) isResource(word string) bool {
-	if ipaddr.LooksLikeIPv4(word) || isIPv6Word(word) || strings.HasPrefix(word, "/") {
+	if ipaddr.LooksLikeIPv4(word) || catalog.IsIPv6Word(word) || strings.HasPrefix(word, "/") {
 		return false
 	}
 	name, _ := p.scriptName(word)

@@ -106,14 +106,6 @@ func addressLen(s string, sure bool) int {
 	return 0
 }
 
-// isIPv6Word reports whether a whole word is an IPv6 address with or without
-// prefix length: taken for IPv6addr::word, as IPv4 addresses are for IPaddr.
-func isIPv6Word(w string) bool {
-	addr, _, _ := strings.Cut(w, "/")
-	a, err := netip.ParseAddr(addr)
-	return err == nil && a.Is6() && strings.Count(addr, ":") > 2
-}
-
 // IPAddress is the argument of IPaddr and its relatives.
 type IPAddress struct {
 	Prefix    netip.Prefix // bits -1 (invalid) where none are given

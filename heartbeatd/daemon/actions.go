@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/daemon/dopd"
 	"example.org/classicha.git/heartbeatd/status/health"
@@ -59,7 +60,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.LinksReset:
 			d.requests.linkResets.Reply(a.ID, a)
 		case cluster.Alert:
-			d.alerts.Tell(public(d.secrets, d.names.Alert(a)))
+			d.alerts.Tell(public(d.secrets, a.Named(d.names)))
 		case cluster.Fence:
 			d.fencing.Fence(a.Node, a.ID)
 		case cluster.ProbeFence:
@@ -151,10 +152,10 @@ func (d *Daemon) drbdadm(command, resource, consequence string) {
 }
 
 func (d *Daemon) logCore(a cluster.Log) {
-	if a.Level == cluster.Debug && d.log.DebugLevel() == 0 {
+	if a.Level == model.Debug && d.log.DebugLevel() == 0 {
 		return
 	}
-	if a.Level != cluster.Debug {
+	if a.Level != model.Debug {
 		d.record.Said(d.secrets.Text(a.Text))
 	}
 	log := d.log
@@ -205,7 +206,7 @@ func (d *Daemon) snapshot() cluster.View {
 	if len(unread) > 0 && !d.inUse.reloadAccepted() {
 		t := problem.Trouble{Node: v.Node, Kind: "reload_needed", Subject: v.Node, Text: "changed since heartbeat loaded the configuration"}.
 			Quote(": ", strings.Join(unread, ", ")).Advise(problem.AfterSemicolon, `run "systemctl reload heartbeat" (or "heartbeat -r") on `+v.Node)
-		v.Warnings, v.Causes = append(v.Warnings, t.Text), append(v.Causes, cluster.Trouble(t))
+		v.Warnings, v.Causes = append(v.Warnings, t.Text), append(v.Causes, problem.Trouble(t))
 	}
 	for _, m := range d.links.Media() {
 		if s := m.Stats(); !s.Open {

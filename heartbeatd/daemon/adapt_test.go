@@ -6,18 +6,18 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/node/state"
 )
 
 // reloadWith changes haresources and reloads, as a process that executes itself again does.
 func (n *testNode) reloadWith(lines string) {
 	n.t.Helper()
-	n.reloadSaving(lines, func(*cluster.Saved) {})
+	n.reloadSaving(lines, func(*model.Saved) {})
 }
 
 // reloadSaving is reloadWith of a run that has more to tell the next one.
-func (n *testNode) reloadSaving(lines string, more func(*cluster.Saved)) {
+func (n *testNode) reloadSaving(lines string, more func(*model.Saved)) {
 	n.t.Helper()
 	n.rewrite("haresources", func(string) string { return lines })
 	_ = os.Remove(filepath.Join(n.dir, "calls"))
@@ -101,7 +101,7 @@ func TestReloadOfAGroupThatMoves(t *testing.T) {
 	b.runsOnly() // it is not its own any more, and says so
 	a.runsOnly("a", "a2", "b")
 	a.settled()
-	if v := a.view(); v.Holds != cluster.HoldLocal.String() {
+	if v := a.view(); v.Holds != model.HoldLocal.String() {
 		t.Errorf("node1 holds %s", v.Holds)
 	}
 }
@@ -113,8 +113,8 @@ func TestReloadRemembersAFailedStop(t *testing.T) {
 	if err := os.Remove(filepath.Join(a.dir, "up-a2")); err != nil {
 		t.Fatal(err)
 	}
-	a.reloadSaving("node1 Rsc::first Rsc::a Rsc::a2\nnode2 Rsc::b\n", func(s *cluster.Saved) {
-		s.Stuck = []cluster.SavedStuck{{Group: "Rsc::a", Reason: "stop of Rsc::a: exit code 1"}}
+	a.reloadSaving("node1 Rsc::first Rsc::a Rsc::a2\nnode2 Rsc::b\n", func(s *model.Saved) {
+		s.Stuck = []model.SavedStuck{{Group: "Rsc::a", Reason: "stop of Rsc::a: exit code 1"}}
 	})
 	a.expectCalls("a2 start, first start") // The peer is asked about the new resource meanwhile.
 }

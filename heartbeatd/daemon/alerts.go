@@ -39,7 +39,7 @@ const alertProgramsEvery = 2 * time.Second
 
 // watchAlertPrograms reports alert programs that fail, or could not be run.
 func (d *Daemon) watchAlertPrograms(o alert.Options) {
-	for last := []cluster.Trouble(nil); d.loop.Context().Err() == nil; pace.Sleep(d.loop.Context(), pace.Aligned(alertProgramsEvery)) {
+	for last := []problem.Trouble(nil); d.loop.Context().Err() == nil; pace.Sleep(d.loop.Context(), pace.Aligned(alertProgramsEvery)) {
 		backlogs := d.alerts.Unsent()
 		failure := func(line int) string { return d.cleanOutput(backlogs[line].Failure) }
 		if list := alertTroubles(o, sysenv.Executable, failure); !slices.Equal(list, last) {
@@ -49,7 +49,7 @@ func (d *Daemon) watchAlertPrograms(o alert.Options) {
 	}
 }
 
-func alertTroubles(o alert.Options, executable func(path string) bool, failure func(line int) string) (list []cluster.Trouble) {
+func alertTroubles(o alert.Options, executable func(path string) bool, failure func(line int) string) (list []problem.Trouble) {
 	for i, l := range o.Lines {
 		t := problem.Trouble{Kind: health.KindAlertsBroken, Subject: cmp.Or(l.Address, l.Program), Text: o.Node + " cannot send alerts"}
 		switch {
@@ -62,7 +62,7 @@ func alertTroubles(o alert.Options, executable func(path string) bool, failure f
 		default:
 			continue
 		}
-		list = append(list, cluster.Trouble(t))
+		list = append(list, problem.Trouble(t))
 	}
 	return list
 }

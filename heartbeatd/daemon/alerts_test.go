@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/alert"
 	"example.org/classicha.git/heartbeatd/node/state"
@@ -18,7 +19,7 @@ func TestFailedAlertIsAProblemAndSurvivesAReload(t *testing.T) {
 		w.d = w.prepare(options{})
 		w.d.opt.handover = previous
 		if w.d.startAlerts(nil); previous == nil {
-			w.d.alerts.Tell(cluster.Alert{Event: cluster.AlertNodeDead})
+			w.d.alerts.Tell(cluster.Alert{Event: model.AlertNodeDead})
 		}
 		if ev, _ := w.event().(cluster.HostTroubles); len(ev.List) != 1 || ev.List[0].Text != "node1 cannot send alerts: /bin/false: exit status 1" {
 			t.Fatalf("the report is %+v", ev)

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/internal/proc"
 )
@@ -19,9 +20,9 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 	if len(args) != 3 {
 		return nil, fmt.Errorf("usage: %s KEY MARK CALLER", verb)
 	}
-	ev := cluster.ByHand{ID: d.requests.ids.Add(1), Kind: cluster.Acquire}
+	ev := cluster.ByHand{ID: d.requests.ids.Add(1), Kind: model.Acquire}
 	if verb == "givegroup" {
-		ev.Kind = cluster.Release
+		ev.Kind = model.Release
 	}
 	ev.Groups = d.conf.Resources.GroupsWith(d.secrets.Resolve(args[0]))
 	if len(ev.Groups) == 0 {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/daemon/internal/monitors"
 	"example.org/classicha.git/heartbeatd/network/media/mediatest"
@@ -33,11 +34,11 @@ func newWorker(t *testing.T, checks ...monitor.Check) *worker {
 	if err := w.d.startScripts(); err != nil {
 		t.Fatal(err)
 	}
-	w.d.resources.OpenLedger(cluster.Saved{})
+	w.d.resources.OpenLedger(model.Saved{})
 	for i, check := range checks {
 		rule := monitor.DefaultRule()
 		rule.Timeout = patience
-		w.d.monitors.Add(cluster.Monitor{Group: 0, Resource: i, Rule: rule}, check)
+		w.d.monitors.Add(model.Monitor{Group: 0, Resource: i, Rule: rule}, check)
 	}
 	w.d.onExit(exitServices, "monitors", w.d.monitors.Close)
 	t.Cleanup(func() { w.finish() })
@@ -110,7 +111,7 @@ func TestJobAfterDroppedCheck(t *testing.T) {
 	w.hanging()
 	w.do(cluster.Ask{Monitor: 0, ID: 1})
 	w.until("the check", func() bool { return w.exists("asking") })
-	w.do(cluster.DropAsk{ID: 1}, cluster.Run{Job: 3, Kind: cluster.Restart, Groups: []int{0}, From: 0})
+	w.do(cluster.DropAsk{ID: 1}, cluster.Run{Job: 3, Kind: model.Restart, Groups: []int{0}, From: 0})
 	if done, ok := w.event().(cluster.JobDone); !ok || done.Job != 3 || len(done.Failed) > 0 {
 		t.Errorf("%+v, want the end of the restart, and no answer of the check", done)
 	}
@@ -125,8 +126,8 @@ func TestJobAfterDroppedCheck(t *testing.T) {
 // A check that nobody dropped holds no job up, nor does one of another group.
 func TestJobBesideCheck(t *testing.T) {
 	w := newWorker(t, monitor.Check{Kind: monitor.Program, Target: "/bin/sleep", Args: []string{"1000"}})
-	w.do(cluster.Ask{Monitor: 0, ID: 1}, cluster.Run{Job: 3, Kind: cluster.Acquire, Groups: []int{1}})
-	if ev, ok := w.event().(cluster.GroupChanged); !ok || ev.State != cluster.GroupRunning {
+	w.do(cluster.Ask{Monitor: 0, ID: 1}, cluster.Run{Job: 3, Kind: model.Acquire, Groups: []int{1}})
+	if ev, ok := w.event().(cluster.GroupChanged); !ok || ev.State != model.GroupRunning {
 		t.Errorf("%+v, want a running group", ev)
 	}
 	if done, ok := w.event().(cluster.JobDone); !ok || len(done.Failed) > 0 {
@@ -191,7 +192,7 @@ func TestPIDFileThatHangs(t *testing.T) {
 	w := newWorker(t)
 	rule := monitor.DefaultRule()
 	rule.Timeout = 200 * time.Millisecond
-	w.d.monitors.Add(cluster.Monitor{Rule: rule}, monitor.Check{Kind: monitor.PID, Target: file})
+	w.d.monitors.Add(model.Monitor{Rule: rule}, monitor.Check{Kind: monitor.PID, Target: file})
 	for id := uint64(1); id < 3; id++ {
 		w.do(cluster.Ask{Monitor: 0, ID: id})
 		if a, ok := w.event().(cluster.Answered); !ok || a.ID != id || a.Answer != monitor.Late && a.Answer != monitor.Stalled {
@@ -206,7 +207,7 @@ func TestRestartJob(t *testing.T) {
 	w.touch("up-a2")
 	run := func(from int) cluster.JobDone {
 		t.Helper()
-		w.do(cluster.Run{Job: 5, Kind: cluster.Restart, Groups: []int{0}, From: from})
+		w.do(cluster.Run{Job: 5, Kind: model.Restart, Groups: []int{0}, From: from})
 		done, _ := w.event().(cluster.JobDone)
 		return done
 	}
@@ -234,7 +235,7 @@ esac
 	if err := w.d.startScripts(); err != nil {
 		t.Fatal(err)
 	}
-	w.d.resources.OpenLedger(cluster.Saved{})
+	w.d.resources.OpenLedger(model.Saved{})
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	watched := func() bool { return w.d.resources.Addresses.Restore(ended, 0, nil) != nil } // Only an attempt to restore it can fail.
@@ -242,7 +243,7 @@ esac
 	if !watched() {
 		t.Fatal("the address of a running group is not watched")
 	}
-	w.do(cluster.Run{Job: 1, Kind: cluster.Restart, Groups: []int{0}})
+	w.do(cluster.Run{Job: 1, Kind: model.Restart, Groups: []int{0}})
 	w.until("stop of the address", func() bool { return w.exists("away") })
 	if watched() {
 		t.Error("the address is watched while it is restarted")

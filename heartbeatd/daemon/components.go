@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/daemon/internal/announcements"
@@ -58,7 +59,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	limited := hlog.NewLimiter(log, repeatErrorsEvery)
 	d.files = statefile.New(d.loop, log, limited)
 	d.launcher = launch.New(limited)
-	d.status = statusview.New(func(a cluster.Alert) { d.alerts.Tell(d.names.Alert(a)) }, func(ev cluster.Event) {
+	d.status = statusview.New(func(a cluster.Alert) { d.alerts.Tell(a.Named(d.names)) }, func(ev cluster.Event) {
 		if d.ending == nil {
 			d.step(ev)
 		}
@@ -217,7 +218,7 @@ func (d *Daemon) newAddressWatch(runner *resource.Runner) *addresses.Watch {
 		AtNode: d.conf.AtNode, OwnAddress: d.port.ClientAddress, Runner: runner, SetLocal: d.links.SetLocal, Post: d.loop.Post, Spawn: d.loop.Go, Warnf: d.log.Warnf,
 		Serves: func(g int) bool {
 			v := d.status.Load()
-			return v != nil && !v.Maintenance && v.Groups[g].Owner == v.Node && v.Groups[g].State == cluster.GroupRunning.String()
+			return v != nil && !v.Maintenance && v.Groups[g].Owner == v.Node && v.Groups[g].State == model.GroupRunning.String()
 		},
 		Mirrors: func() config.Mirrors { return sysenv.Mirrors(d.paths.Conf) },
 	}

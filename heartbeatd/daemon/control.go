@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
 	"example.org/classicha.git/heartbeatd/network/media"
 	"example.org/classicha.git/heartbeatd/node/ctl"
@@ -111,8 +112,8 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		if len(args) > 0 {
 			class = args[0]
 		}
-		c, ok := cluster.ParseClass(class)
-		if !ok || c == cluster.HoldNone || len(args) > 1 {
+		c, ok := model.ParseClass(class)
+		if !ok || c == model.HoldNone || len(args) > 1 {
 			return nil, fmt.Errorf("usage: %s [all|foreign|local|failback]", verb)
 		}
 		if verb == "standby" {

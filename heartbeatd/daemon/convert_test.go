@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
@@ -41,13 +42,13 @@ func TestCoreConfig(t *testing.T) {
 		"traditional_compression on\ncompression_threshold 4\nstonith_host * null x\nrespawn root /usr/lib/heartbeat/ipfail\n",
 		"node1 IPaddr2::10.0.0.9/24/eth0 apache\nNODE2 10.0.0.10\n")
 	got := coreConfig(c, options{}, 77)
-	want := cluster.Config{
+	want := model.Config{
 		Node: "node1", Nodes: []string{"node1", "node2"},
-		Ping:      []cluster.PingNode{{Name: "10.0.0.254", Kind: "ping"}, {Name: "gw", Kind: "ping_group"}},
+		Ping:      []model.PingNode{{Name: "10.0.0.254", Kind: "ping"}, {Name: "gw", Kind: "ping_group"}},
 		Links:     []string{"eth0", "eth1", "/dev/ttyS0"},
 		Keepalive: 500 * time.Millisecond, Deadtime: 5 * time.Second, Warntime: 2 * time.Second, Initdead: 30 * time.Second, Deadping: 4 * time.Second,
-		MaxRexmitDelay: 250 * time.Millisecond, HopFudge: 3, AutoFailback: cluster.FailbackOff,
-		Groups: []cluster.Group{
+		MaxRexmitDelay: 250 * time.Millisecond, HopFudge: 3, AutoFailback: model.FailbackOff,
+		Groups: []model.Group{
 			{Home: "node1", Key: "IPaddr2::10.0.0.9/24/eth0", Resources: []string{"IPaddr2::10.0.0.9/24/eth0", "apache"}, IDs: []string{"0Yv7k6bM", "1-BMumqL"}},
 			{Home: "node2", Key: "10.0.0.10", Resources: []string{"10.0.0.10"}, IDs: []string{"hrMMDwzQ"}},
 		},

@@ -8,7 +8,9 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/tiebreaker"
 	"example.org/classicha.git/heartbeatd/daemon/reload"
@@ -18,9 +20,9 @@ import (
 
 // coreConfig is what the core must know of the configuration. Identity (uuid,
 // generation) is added by the start.
-func coreConfig(c *config.Config, o options, pid int) cluster.Config {
+func coreConfig(c *config.Config, o options, pid int) model.Config {
 	ha := c.HA
-	cc := cluster.Config{
+	cc := model.Config{
 		Node: ha.Node, Nodes: ha.Nodes,
 		Keepalive: ha.Keepalive, Deadtime: ha.Deadtime, Warntime: ha.Warntime,
 		Initdead: ha.Initdead, Deadping: ha.Deadping,
@@ -33,9 +35,9 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 	cc.Quorum = tiebreaker.Rules(&c.Ext.Quorum)
 	switch ha.AutoFailback {
 	case config.FailbackOn:
-		cc.AutoFailback = cluster.FailbackOn
+		cc.AutoFailback = model.FailbackOn
 	case config.FailbackOff:
-		cc.AutoFailback = cluster.FailbackOff
+		cc.AutoFailback = model.FailbackOff
 	}
 	if ha.TraditionalCompression {
 		cc.CompressAbove = ha.CompressionThreshold << 10
@@ -46,7 +48,7 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 		}
 		switch {
 		case strings.HasPrefix(m.Kind, "ping"):
-			cc.Ping = append(cc.Ping, cluster.PingNode{Name: m.Link, Kind: m.Kind})
+			cc.Ping = append(cc.Ping, model.PingNode{Name: m.Link, Kind: m.Kind})
 		case !slices.Contains(cc.Links, m.Link):
 			cc.Links = append(cc.Links, m.Link)
 		}
@@ -68,19 +70,19 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 			cc.FallbackLease = config.AdvisedLease(ha, c.Ext)
 		}
 		cc.PerGroup, cc.Encrypt = c.Ext.PerGroup, c.Ext.Encrypt
-		cc.FailbackDelay, cc.WaitForPeer = c.Ext.FailbackDelay, min(c.Ext.WaitForPeer, cluster.WaitForever)
+		cc.FailbackDelay, cc.WaitForPeer = c.Ext.FailbackDelay, min(c.Ext.WaitForPeer, model.WaitForever)
 	}
 	for _, m := range c.Monitors {
-		cc.Monitors = append(cc.Monitors, cluster.Monitor{Group: m.Group, Resource: m.Resource, Rule: m.Rule, OwnCheck: m.Check.Kind != monitor.Status})
+		cc.Monitors = append(cc.Monitors, model.Monitor{Group: m.Group, Resource: m.Resource, Rule: m.Rule, OwnCheck: m.Check.Kind != monitor.Status})
 	}
 	// The original's ipfail ends at once in these two cases (heartbeat-behaviour 7).
-	cc.Ipfail = builtin(ha, "ipfail") && cc.AutoFailback != cluster.FailbackLegacy && !cc.NoResources
+	cc.Ipfail = builtin(ha, "ipfail") && cc.AutoFailback != model.FailbackLegacy && !cc.NoResources
 	return cc
 }
 
-func coreGroups(c *config.Config) (groups []cluster.Group) {
+func coreGroups(c *config.Config) (groups []model.Group) {
 	for i, l := range reload.Lines(c) {
-		g := cluster.Group{Home: l.Home, Key: l.Key(), Name: c.Resources.Groups[i].Name, Disabled: l.Disabled}
+		g := model.Group{Home: l.Home, Key: l.Key(), Name: c.Resources.Groups[i].Name, Disabled: l.Disabled}
 		for _, r := range l.Resources {
 			g.Resources, g.IDs = append(g.Resources, r.Word), append(g.IDs, r.ID)
 		}
@@ -108,24 +110,24 @@ func concurrentJobs(c *config.Config) int {
 func (d *Daemon) reportDependencies() {
 	if list := slices.DeleteFunc(d.conf.Dependencies(), config.Dependency.Guessed); len(list) > 0 && extOf(d.conf).PerGroup {
 		first, second := d.conf.Resources.Groups[list[0].Group], d.conf.Resources.Groups[list[0].Other]
-		d.loop.Post(cluster.HostTroubles{Source: "dependencies", List: []cluster.Trouble{{Kind: "groups_dependent", Subject: first.Key,
+		d.loop.Post(cluster.HostTroubles{Source: "dependencies", List: []problem.Trouble{{Kind: "groups_dependent", Subject: first.Key,
 			Text: fmt.Sprintf("group %s and group %s fail over separately, but %s (merge their lines in haresources)", first.Label(), second.Label(), list[0].Reason)}}})
 	}
 }
 
 // CoreConfig is the same for somebody who plays the rules through without a daemon.
-func CoreConfig(c *config.Config) cluster.Config { return coreConfig(c, options{}, 0) }
+func CoreConfig(c *config.Config) model.Config { return coreConfig(c, options{}, 0) }
 
-func groupNames(c *config.Config) cluster.GroupNames {
+func groupNames(c *config.Config) model.GroupNames {
 	core := CoreConfig(c)
 	return core.GroupNames()
 }
 
 // ways tells the core how each link works, for its advice.
-func ways(ha *config.HA) (out []cluster.Way) {
+func ways(ha *config.HA) (out []model.Way) {
 	for _, m := range ha.Media {
 		if !strings.HasPrefix(m.Kind, "ping") {
-			out = append(out, cluster.Way{Link: m.Link, Kind: m.Kind, Port: m.Port})
+			out = append(out, model.Way{Link: m.Link, Kind: m.Kind, Port: m.Port})
 		}
 	}
 	return out

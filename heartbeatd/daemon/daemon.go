@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/alert"
 	"example.org/classicha.git/heartbeatd/daemon/internal/announcements"
@@ -40,9 +41,9 @@ type Daemon struct {
 	paths   Paths
 	opt     options
 	conf    *config.Config
-	secrets *redact.Set        // of conf
-	names   cluster.GroupNames // of conf
-	groups  []resource.Group   // of conf
+	secrets *redact.Set      // of conf
+	names   model.GroupNames // of conf
+	groups  []resource.Group // of conf
 	inUse   configInUse
 	log     *hlog.Logger
 
@@ -100,6 +101,6 @@ type requests struct {
 // ending is why the loop ends.
 type ending struct {
 	code  int
-	again *cluster.Saved // execute the program again
-	left  *cluster.Saved // stopped in maintenance: what goes on without us
+	again *model.Saved // execute the program again
+	left  *model.Saved // stopped in maintenance: what goes on without us
 }

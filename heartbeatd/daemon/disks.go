@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/daemon/internal/resources"
 	"example.org/classicha.git/heartbeatd/fencing/fencer"
 	"example.org/classicha.git/heartbeatd/node/state"
@@ -43,7 +44,7 @@ func (d *Daemon) directoryTried(dir string, err error) {
 		cause, remedy := state.Unwritable(err)
 		text := d.conf.HA.Node + " cannot write to " + dir + ": " + cause + "; " + remedy
 		d.log.Warnf("%s", text)
-		report.List = []cluster.Trouble{{Kind: "state_unwritable", Subject: dir, Text: text}}
+		report.List = []problem.Trouble{{Kind: "state_unwritable", Subject: dir, Text: text}}
 	}
 	d.loop.Post(report)
 }

@@ -5,13 +5,13 @@ import (
 	"io"
 	"os"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/internal/hlog"
-
 	"example.org/classicha.git/internal/writer"
-	"golang.org/x/sys/unix"
 )
 
 // logConfig says where lines go. A configuration that could not be read at all
@@ -64,17 +64,17 @@ func logStart(log *hlog.Logger, stderr io.Writer, lines []config.LogLine) {
 }
 
 // coreLevel translates the core's levels.
-func coreLevel(l cluster.Level) hlog.Level {
+func coreLevel(l model.Level) hlog.Level {
 	switch l {
-	case cluster.Debug:
+	case model.Debug:
 		return hlog.Debug
-	case cluster.Notice:
+	case model.Notice:
 		return hlog.Notice
-	case cluster.Warn:
+	case model.Warn:
 		return hlog.Warn
-	case cluster.Error:
+	case model.Error:
 		return hlog.Error
-	case cluster.Crit:
+	case model.Crit:
 		return hlog.Crit
 	}
 	return hlog.Info

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/hlog"
@@ -31,9 +32,9 @@ func bareLoop(t *testing.T) (*Daemon, func() string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = d.clients.API.Close(); d.finish() })
-	d.node = cluster.New(cluster.Config{Node: "node1", UUID: [16]byte{1}, Generation: 1, Nodes: []string{"node1", "node2"}, Links: []string{"eth0"},
+	d.node = cluster.New(model.Config{Node: "node1", UUID: [16]byte{1}, Generation: 1, Nodes: []string{"node1", "node2"}, Links: []string{"eth0"},
 		Keepalive: time.Hour, Deadtime: 400 * time.Millisecond, Initdead: time.Hour, Deadping: time.Hour, MaxRexmitDelay: time.Second,
-		NoResources: true, Keys: loopKeys}, 1, cluster.Saved{})
+		NoResources: true, Keys: loopKeys}, 1, model.Saved{})
 	return d, func() string {
 		log.Flush(time.Second)
 		b, _ := os.ReadFile(file)

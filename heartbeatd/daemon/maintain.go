@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/node/state"
 )
 
@@ -32,7 +33,7 @@ func (d *Daemon) maintain(ctx context.Context, args []string) (any, error) {
 }
 
 // maintained is what an earlier run knew in maintenance. One that executed itself again has told it.
-func (d *Daemon) maintained() (cluster.Maintenance, *state.Held) {
+func (d *Daemon) maintained() (model.Maintenance, *state.Held) {
 	m, err := state.ReadMaintenance(d.paths.maintenance())
 	if err != nil {
 		d.log.Errorf("%v", err)
@@ -40,11 +41,11 @@ func (d *Daemon) maintained() (cluster.Maintenance, *state.Held) {
 	if d.opt.restart {
 		m.Left = nil
 	}
-	return cluster.Maintenance{Since: m.Since, Reason: m.Reason}, m.Left
+	return model.Maintenance{Since: m.Since, Reason: m.Reason}, m.Left
 }
 
 // keepMaintenance writes the file: whatever ends this run, the next one knows what the node holds.
-func (d *Daemon) keepMaintenance(m cluster.Maintenance, s cluster.Saved) error {
+func (d *Daemon) keepMaintenance(m model.Maintenance, s model.Saved) error {
 	h := d.resources.Held(s)
 	return state.WriteMaintenance(d.paths.maintenance(), state.Maintenance{Since: m.Since, Reason: m.Reason, Left: &h})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/node/drbd"
 	"example.org/classicha.git/heartbeatd/node/resource"
@@ -42,7 +43,7 @@ func TestMirrorsAreWatchedCloselyAfterAStart(t *testing.T) {
 	defer time.AfterFunc(patience, func() { _ = drbdd.Close() }).Stop()
 	w := newWorker(t)
 	w.d.loop.Go(func() { w.d.mirrors.Run(w.d.loop.Context()) })
-	w.do(cluster.Run{Job: 1, Kind: cluster.Acquire, Groups: []int{0}})
+	w.do(cluster.Run{Job: 1, Kind: model.Acquire, Groups: []int{0}})
 	for readings := range 3 + int(patience/(5*time.Second)) { // The slow poll cannot make as many.
 		c, err := drbdd.Accept()
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/network/media/mediatest"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/tests/kit/testkit"
@@ -29,7 +30,7 @@ func (n *testNode) set(file string, exists bool) {
 // critical reports whether the node shows a critical problem whose text contains the given one.
 func (n *testNode) critical(text string) bool {
 	v, _ := n.tryView()
-	return slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Critical && strings.Contains(t.Text, text) })
+	return slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Critical && strings.Contains(t.Text, text) })
 }
 
 // bootNodes starts nodes whose deadtime is long enough for a restart of the daemon. Only node1 has a group.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/daemon/clientapi"
 	"example.org/classicha.git/heartbeatd/network/media"
 	"example.org/classicha.git/heartbeatd/node/ctl"
@@ -311,7 +311,7 @@ func TestWatchedLinkKinds(t *testing.T) {
 	}
 	hub.Cut("lo", "node1", "node2")
 	a.logged("Link node2:lo dead.")
-	if v := a.view(); v.Nodes[1].Status != cluster.StatusActive.String() || len(v.Warnings) == 0 {
+	if v := a.view(); v.Nodes[1].Status != model.StatusActive.String() || len(v.Warnings) == 0 {
 		t.Errorf("one of two links cut: node2 is %s, warnings %v", v.Nodes[1].Status, v.Warnings)
 	}
 	var ms []MediumStatus

@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
@@ -49,7 +50,7 @@ func TestAFailedCheckDoesNotCountWhileTheFileSystemIsFull(t *testing.T) {
 func TestASpareRestartLeavesLaterResourcesAlone(t *testing.T) {
 	w := newWorker(t)
 	w.touch("up-a2")
-	w.do(cluster.Run{Job: 5, Kind: cluster.Restart, Groups: []int{0}, Only: true})
+	w.do(cluster.Run{Job: 5, Kind: model.Restart, Groups: []int{0}, Only: true})
 	if done, _ := w.event().(cluster.JobDone); len(done.Failed) > 0 || !w.runs("a") || w.calls("a2 stop") != 0 {
 		t.Errorf("%+v, calls:\n%s", done, readFile(t, w.dir+"/calls"))
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/network/media/mediatest"
 	"example.org/classicha.git/heartbeatd/node/state"
@@ -137,7 +138,7 @@ func TestNoQuorumStopWithAWatchdogThatRefusesItsTimeout(t *testing.T) {
 	a.write("haext.cf", "no_quorum stop\nwitness "+silentWitness(t)+"\n", 0o644)
 	a.boot(options{})
 	a.until("a trouble in the view", func() bool {
-		return slices.ContainsFunc(a.view().Troubles, func(t cluster.Trouble) bool {
+		return slices.ContainsFunc(a.view().Troubles, func(t problem.Trouble) bool {
 			return t.Kind == "watchdog_unguarded" && strings.Contains(t.Text, "refused its timeout")
 		})
 	})

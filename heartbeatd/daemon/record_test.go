@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/tests/kit/testkit"
 )
 
@@ -61,7 +62,7 @@ func TestFormat(t *testing.T) {
 	v := &cluster.View{Node: "a", Groups: []cluster.GroupView{{Home: "a", Key: "web", Owner: "b"}},
 		Quorum: &cluster.QuorumView{Witness: &cluster.WitnessView{Status: "dead"}},
 		Nodes: []cluster.NodeView{
-			{Name: "a", Type: "normal", Status: "active", Maintenance: &cluster.Maintenance{}},
+			{Name: "a", Type: "normal", Status: "active", Maintenance: &model.Maintenance{}},
 			{Name: "b", Type: "normal", Status: "active", Links: []cluster.LinkView{{Name: "eth0", Status: "up"}, {Name: "eth1", Status: "dead"}}},
 			{Name: "c", Type: "normal", Status: "dead"}, {Name: "d", Type: "normal", Status: "dead", Left: true}, {Name: "router", Type: "ping", Status: "dead"},
 		}}

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/state"
@@ -30,7 +30,7 @@ const (
 
 // execAgain cleans up and executes the program again in this process. Resources go on running. Only a reload starts an
 // upgraded program and uses changed files; any other restart in place continues with what is running now.
-func (d *Daemon) execAgain(args []string, s cluster.Saved) int {
+func (d *Daemon) execAgain(args []string, s model.Saved) int {
 	program, limit := ownImage, restartFinishLimit
 	if d.inUse.reloadAccepted() {
 		program = executable()

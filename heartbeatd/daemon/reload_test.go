@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/network/media/mediatest"
 	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/tests/kit/testkit"
@@ -46,7 +46,7 @@ func TestReloadKeepsResources(t *testing.T) {
 	})
 	a.hangup()
 	e := a.end()
-	if e.again == nil || e.again.Held != cluster.HoldLocal || strings.Join(e.again.Groups, " ") != "Rsc::a" {
+	if e.again == nil || e.again.Held != model.HoldLocal || strings.Join(e.again.Groups, " ") != "Rsc::a" {
 		t.Fatalf("ended with %+v, want another execution that holds local and Rsc::a", e)
 	}
 	// What execAgain does before the exec, in one process.

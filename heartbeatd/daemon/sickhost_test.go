@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
@@ -32,7 +34,7 @@ echo "$1" >>"$HA_LOGFILE" && : >%s/logged-$1
 
 func (n *testNode) hasTrouble(kind string) bool {
 	v, err := n.tryView()
-	return err == nil && slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == kind })
+	return err == nil && slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == kind })
 }
 
 // reloadProcess changes ha.cf, reloads the daemon's process, and returns the generation of the new incarnation.
@@ -227,7 +229,7 @@ func TestAFailedStartThatCannotBeUndoneKeepsItsGroup(t *testing.T) {
 	nodes[0].logged("could not be started on node1")
 	nodes[1].until("the group is shown as not stoppable on node1", func() bool {
 		g := nodes[1].view().Groups[0]
-		return g.Owner == "node1" && g.State == cluster.GroupStuck.String()
+		return g.Owner == "node1" && g.State == model.GroupStuck.String()
 	})
 	if nodes[1].runs("a") || nodes[2].runs("a") {
 		t.Error("the resource runs on a second node")

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
@@ -284,8 +285,8 @@ func (d *Daemon) priorities(sched rt.Status) {
 }
 
 // saved is what a run before this one left to us with an exec.
-func (d *Daemon) saved(core cluster.Config) cluster.Saved {
-	var s cluster.Saved
+func (d *Daemon) saved(core model.Config) model.Saved {
+	var s model.Saved
 	maint, left := d.maintained()
 	if !d.opt.restart {
 		_, _, _ = state.TakeHeld(d.paths.held()) // of a restart that did not succeed
@@ -311,9 +312,9 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 		}
 	}
 	if !ok {
-		s.Held, _ = cluster.ParseClass(d.opt.held)
+		s.Held, _ = model.ParseClass(d.opt.held)
 		for _, g := range core.Groups {
-			if g.Home == core.Node && s.Held&cluster.HoldLocal != 0 || g.Home != core.Node && s.Held&cluster.HoldForeign != 0 {
+			if g.Home == core.Node && s.Held&model.HoldLocal != 0 || g.Home != core.Node && s.Held&model.HoldForeign != 0 {
 				s.Groups = append(s.Groups, g.Key)
 			}
 		}
@@ -363,7 +364,7 @@ func dumpConfig(log *hlog.Logger, c *config.Config) {
 }
 
 // identity adds what makes this incarnation unique.
-func (d *Daemon) identity(core cluster.Config) (cluster.Config, error) {
+func (d *Daemon) identity(core model.Config) (model.Config, error) {
 	if err := d.tolerate(d.self.ChooseUUID(core.Node)); err != nil {
 		return core, err
 	}
@@ -378,9 +379,9 @@ func (d *Daemon) identity(core cluster.Config) (cluster.Config, error) {
 	core.UUID, core.Generation = d.self.Current().UUID, d.self.Current().Generation
 	d.log.Infof("Heartbeat generation: %d", core.Generation)
 	core.Known = d.self.LoadPeers(core.Nodes)
-	core.Left = statefile.Load[[]cluster.LeftRunning](d.files, d.paths.left())
+	core.Left = statefile.Load[[]model.LeftRunning](d.files, d.paths.left())
 	core.Copies = d.files.LoadCopies(d.paths.copies(), extOf(d.conf).TrackCopies || core.FollowUses)
 	core.StateCounter = statefile.Load[uint64](d.files, d.paths.counter().Path)
-	core.Promises = statefile.Load[map[string]cluster.Promise](d.files, d.paths.promises())
+	core.Promises = statefile.Load[map[string]model.Promise](d.files, d.paths.promises())
 	return core, nil
 }

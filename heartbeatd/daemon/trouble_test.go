@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/catalog/fence"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/daemon/internal/identity"
 	"example.org/classicha.git/heartbeatd/network/media/mediatest"
 	"example.org/classicha.git/heartbeatd/node/state"
@@ -109,7 +109,7 @@ func TestFenceTroubleReachesThePeer(t *testing.T) {
 	a, b, _ := bootPair(t, "stonith_host node1 null node2")
 	for _, n := range []*testNode{a, b} {
 		n.until("the trouble is shown", func() bool {
-			return slices.ContainsFunc(n.view().Troubles, func(trouble cluster.Trouble) bool {
+			return slices.ContainsFunc(n.view().Troubles, func(trouble problem.Trouble) bool {
 				return strings.Contains(trouble.Text, "node2 cannot fence node1")
 			})
 		})

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/internal/redact"
 )
@@ -62,7 +62,7 @@ func cleanupCommand(socket string, words []string, stdout, stderr io.Writer) int
 	return cleanupDone
 }
 
-func forgotten(f cluster.Forgotten) string {
+func forgotten(f model.Forgotten) string {
 	switch f.Failures {
 	case 0: // only the mark that it was given up there
 		return fmt.Sprintf("%s: may run on %s again", f.Resource, f.Node)

@@ -10,12 +10,13 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
 // TestHbCleanup: what the daemon has forgotten is told a line each, and the exit code says whether there was anything.
 func TestHbCleanup(t *testing.T) {
-	remembered := []cluster.Forgotten{{Resource: "apache2", Node: "serv-a", Failures: 3}, {Resource: "apache2", Node: "serv-b", Failures: 1}, {Resource: "mysql", Node: "serv-b"}}
+	remembered := []model.Forgotten{{Resource: "apache2", Node: "serv-a", Failures: 3}, {Resource: "apache2", Node: "serv-b", Failures: 1}, {Resource: "mysql", Node: "serv-b"}}
 	var asked []string
 	path := filepath.Join(t.TempDir(), "ctl")
 	srv, err := ctl.Listen(ctl.Options{Path: path,

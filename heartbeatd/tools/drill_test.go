@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
@@ -46,7 +47,7 @@ func TestDrillLooksFirst(t *testing.T) {
 			v.Nodes[0].Links[0].Faulty = true
 			v.Drift = []cluster.DriftView{{File: "haresources", Node: "serv-a"}}
 			v.FenceDevices = []cluster.FenceDevice{{Type: "meatware", State: cluster.FenceUnproven}, {Type: "fence_x", For: "serv-a", State: cluster.FenceUnproven}}
-			v.Mirrors = []cluster.MirrorView{{Group: "10.0.0.1", Name: "r0", Connection: "SyncSource", Disk: "UpToDate", PeerDisk: "Inconsistent"}}
+			v.Mirrors = []model.MirrorView{{Group: "10.0.0.1", Name: "r0", Connection: "SyncSource", Disk: "UpToDate", PeerDisk: "Inconsistent"}}
 		}, "", 1, "FAIL  link eth0 to serv-a is down or FAULTY (see hb link)\nFAIL  mirror r0 of group 10.0.0.1: SyncSource, this disk UpToDate, the other Inconsistent\n" +
 			"FAIL  haresources is not the same on serv-a (hb apply -n)\nFAIL  STONITH device fence_x for serv-a unproven (hb check --fence)\nserv-a -> serv-b: 10.0.0.1 web\n"},
 	} {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
@@ -25,7 +26,7 @@ func TestHbMaint(t *testing.T) {
 		Handle: func(_ context.Context, _ ctl.Peer, verb string, args []string) (any, error) {
 			switch strings.Join(append([]string{verb}, args...), " ") {
 			case "maintain on", "maintain on new disks":
-				return cluster.MaintainDone{Changed: true, Now: cluster.Maintenance{Since: since}}, nil
+				return cluster.MaintainDone{Changed: true, Now: model.Maintenance{Since: since}}, nil
 			case "maintain on old":
 				return cluster.MaintainDone{Changed: true, Unaware: []string{"serv-b"}}, nil
 			case "maintain on soon":
@@ -52,8 +53,8 @@ func TestHbMaint(t *testing.T) {
 	const on = "this node is in maintenance: heartbeat manages no resources here until you run \"hb maint off\"\n"
 	serving := cluster.View{Node: "serv-a", Nodes: []cluster.NodeView{{Name: "serv-a"}, {Name: "serv-b"}}}
 	both := cluster.View{Node: "serv-a", Maintenance: true, Nodes: []cluster.NodeView{
-		{Name: "serv-a", Maintenance: &cluster.Maintenance{Since: since, Reason: "new disks"}},
-		{Name: "serv-b", Maintenance: &cluster.Maintenance{Since: since, Left: true}}}}
+		{Name: "serv-a", Maintenance: &model.Maintenance{Since: since, Reason: "new disks"}},
+		{Name: "serv-b", Maintenance: &model.Maintenance{Since: since, Left: true}}}}
 	for _, c := range []struct {
 		args     string
 		view     cluster.View

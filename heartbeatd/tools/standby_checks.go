@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/status/overview"
@@ -82,7 +83,7 @@ func (s switchover) refusal(v cluster.View, what string) string {
 	}
 	why := cmp.Or(refusedByMaintenance(&v), refusedByFencing(&v, s.toThisNode), refusedByState(&v, s.toThisNode))
 	for _, g := range meant {
-		if why == "" && !s.force && (g.Owner == v.Node) != s.toThisNode && g.Check != cluster.CheckFailed {
+		if why == "" && !s.force && (g.Owner == v.Node) != s.toThisNode && g.Check != model.CheckFailed {
 			why = s.unfitTarget(&v, g)
 		}
 	}
@@ -131,13 +132,13 @@ func refusedByState(v *cluster.View, toThisNode bool) string {
 // awaitsTakeover reports whether hb_takeover has a meaning without an active peer: it ends the wait for a node that was
 // never heard, and takes the groups of a node whose heartbeat was stopped in maintenance mode.
 func awaitsTakeover(v *cluster.View) bool {
-	return !v.CommUp || slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == "waiting_for_peer" }) ||
+	return !v.CommUp || slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == "waiting_for_peer" }) ||
 		slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Maintenance != nil && n.Maintenance.Left })
 }
 
 // runsScripts reports whether this node is starting or stopping a group. An incomplete group is starting without a script.
 func runsScripts(v *cluster.View) bool {
-	return !slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == "group_incomplete" }) &&
+	return !slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == "group_incomplete" }) &&
 		slices.ContainsFunc(v.Groups, func(g cluster.GroupView) bool {
 			return g.Owner == v.Node && (g.State == "starting" || g.State == "stopping")
 		})

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 func settledPair() *cluster.View {
@@ -27,10 +29,10 @@ func TestSwitchoverThatWouldBeDroppedIsRefused(t *testing.T) {
 		"peer dead":  {func(v *cluster.View) { v.Nodes[1].Status = "dead" }, "no other node", "no other node"},
 		"legacy":     {func(v *cluster.View) { v.ResState = "legacy" }, "legacy", "legacy"},
 		"peer awaited": {func(v *cluster.View) {
-			v.Nodes[1].Status, v.Troubles = "dead", []cluster.Trouble{{Kind: "waiting_for_peer"}}
+			v.Nodes[1].Status, v.Troubles = "dead", []problem.Trouble{{Kind: "waiting_for_peer"}}
 		}, "no other node", ""},
 		"peer stopped in maintenance": {func(v *cluster.View) {
-			v.Nodes[1].Status, v.Nodes[1].Maintenance = "dead", &cluster.Maintenance{Left: true}
+			v.Nodes[1].Status, v.Nodes[1].Maintenance = "dead", &model.Maintenance{Left: true}
 		}, "no other node", ""},
 	} {
 		v := settledPair()
@@ -45,7 +47,7 @@ func TestSwitchoverThatWouldBeDroppedIsRefused(t *testing.T) {
 
 func TestSwitchoverWarnsAboutReceiver(t *testing.T) {
 	v := settledPair()
-	v.Troubles = []cluster.Trouble{{Node: "b", Kind: "state_unwritable", Text: "b cannot write"}, {Node: "b", Kind: "watchdog_unguarded", Text: "no watchdog"}}
+	v.Troubles = []problem.Trouble{{Node: "b", Kind: "state_unwritable", Text: "b cannot write"}, {Node: "b", Kind: "watchdog_unguarded", Text: "no watchdog"}}
 	if got := receiverProblems(v, false); !slices.Equal(got, []string{"b cannot write"}) || refusedByState(v, false) != "" {
 		t.Errorf("hb standby: warnings %q, refusal %q", got, refusedByState(v, false))
 	}

@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
@@ -26,7 +27,7 @@ func (s switchover) takeoverFromOff(args []string, stderr io.Writer) int {
 	}
 	loss := cluster.WorstLoss(v.Groups)
 	if !slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == node && n.Status == "dead" }) {
-		loss = cluster.DataLoss{} // The daemon refuses, and says why.
+		loss = model.DataLoss{} // The daemon refuses, and says why.
 	}
 	if err := s.acceptLoss(loss, "start "+node+" or reconnect it", stderr); err != nil {
 		return fail(stderr, s.verb(), err)
@@ -41,7 +42,7 @@ func (s switchover) takeoverFromOff(args []string, stderr io.Writer) int {
 	if v.Quorum != nil && v.Quorum.Witness != nil && v.Quorum.Witness.Baton != v.Node {
 		_, _ = fmt.Fprintf(stderr, "hb takeover: %s must stay off until this node has the vote of the witness; \"hb status\" warns until then\n", node)
 	}
-	if slices.ContainsFunc(v.Mirrors, func(m cluster.MirrorView) bool { return m.Disk != "UpToDate" }) {
+	if slices.ContainsFunc(v.Mirrors, func(m model.MirrorView) bool { return m.Disk != "UpToDate" }) {
 		_, _ = fmt.Fprintln(stderr, `hb takeover: a disk that is not UpToDate may need one more command, which "hb status" shows unless the group is stopped on purpose`)
 	}
 	return 0
@@ -58,7 +59,7 @@ func (s switchover) view() (cluster.View, error) {
 }
 
 // acceptLoss returns nil if the takeover may go ahead despite what it could lose.
-func (s switchover) acceptLoss(loss cluster.DataLoss, safeWay string, stderr io.Writer) error {
+func (s switchover) acceptLoss(loss model.DataLoss, safeWay string, stderr io.Writer) error {
 	switch {
 	case !loss.Answer.Exceeds(arbiter.NoLoss):
 		return nil

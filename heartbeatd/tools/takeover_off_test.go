@@ -8,6 +8,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 )
 
@@ -16,9 +18,9 @@ func daemonAtRisk(t *testing.T, risk arbiter.Risk) (socket string, requests chan
 	t.Helper()
 	v := cluster.View{Node: "b", CommUp: true, Groups: []cluster.GroupView{{Key: "db", Home: "a", State: "stopped"}},
 		Nodes:    []cluster.NodeView{{Name: "a", Status: "dead"}, {Name: "b", Status: "active"}},
-		Troubles: []cluster.Trouble{{Kind: "waiting_for_peer"}}}
+		Troubles: []problem.Trouble{{Kind: "waiting_for_peer"}}}
 	if risk != arbiter.NoLoss {
-		v.Groups[0].DataLoss = cluster.DataLoss{Answer: risk, Text: "writes since noon"}
+		v.Groups[0].DataLoss = model.DataLoss{Answer: risk, Text: "writes since noon"}
 	}
 	socket, requests = filepath.Join(t.TempDir(), "s"), make(chan string, 1)
 	srv, err := ctl.Listen(ctl.Options{Path: socket, View: func(context.Context) (cluster.View, error) { return v, nil },

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -189,7 +191,7 @@ func TestJSONMembers(t *testing.T) {
 	}
 	words := strings.FieldsFunc(text.String(), func(r rune) bool { return strings.ContainsRune(" ,;().", r) })
 	for _, typ := range []reflect.Type{
-		reflect.TypeFor[cluster.View](), reflect.TypeFor[cluster.NodeView](), reflect.TypeFor[cluster.LinkView](), reflect.TypeFor[cluster.GroupView](), reflect.TypeFor[cluster.Trouble](), reflect.TypeFor[cluster.MirrorView](), reflect.TypeFor[cluster.CheckView](),
+		reflect.TypeFor[cluster.View](), reflect.TypeFor[cluster.NodeView](), reflect.TypeFor[cluster.LinkView](), reflect.TypeFor[cluster.GroupView](), reflect.TypeFor[problem.Trouble](), reflect.TypeFor[model.MirrorView](), reflect.TypeFor[model.CheckView](),
 		reflect.TypeFor[cluster.AnnouncementView](),
 	} {
 		for i := range typ.NumField() {

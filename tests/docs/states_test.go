@@ -130,7 +130,7 @@ func TestStatesOfDrbd(t *testing.T) {
 // arrows lead to.
 func TestStatesOfHeartbeat(t *testing.T) {
 	var src strings.Builder
-	for _, f := range []string{"model/states.go", "policy/protocol.go", "policy/classic/standby.go", "policy/classic/classic.go", "policy/classic/reports.go"} {
+	for _, f := range []string{"../model/states.go", "policy/protocol.go", "policy/classic/standby.go", "policy/classic/classic.go", "policy/classic/reports.go"} {
 		data, err := os.ReadFile("../../heartbeatd/cluster/internal/" + f)
 		if err != nil {
 			t.Fatal(err)

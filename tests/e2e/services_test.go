@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/tests/kit/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
@@ -142,7 +143,7 @@ func (w web) does(n *lab.Node, state string, limit time.Duration) {
 	if err := testkit.Wait(limit, "", func() bool {
 		var v cluster.View
 		out = n.Run("hb_mon", "-j").Out
-		return json.Unmarshal([]byte(out), &v) == nil && slices.ContainsFunc(v.Checks, func(c cluster.CheckView) bool {
+		return json.Unmarshal([]byte(out), &v) == nil && slices.ContainsFunc(v.Checks, func(c model.CheckView) bool {
 			return c.Resource == "apache2" && c.Node == n.Name() && c.State == state
 		})
 	}); err != nil {

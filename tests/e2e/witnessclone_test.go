@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/tests/kit/testkit"
 	"example.org/classicha.git/tests/lab"
 )
@@ -22,7 +22,7 @@ func TestWitnessCloneAndRestore(t *testing.T) {
 		}
 	}
 	shown := func(want bool) func() bool {
-		duplicate := func(t cluster.Trouble) bool { return t.Kind == "duplicate_node" }
+		duplicate := func(t problem.Trouble) bool { return t.Kind == "duplicate_node" }
 		return func() bool {
 			return slices.ContainsFunc(q.view("node1").Troubles, duplicate) == want && slices.ContainsFunc(q.view("node2").Troubles, duplicate) == want
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	core "example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/tests/kit/sickfs"
 	"example.org/classicha.git/tests/kit/testkit"
 	"example.org/classicha.git/tests/lab"
@@ -222,7 +223,7 @@ func (s *sickLab) awaitWarning(sick, kind string) {
 			time.Sleep(time.Second)
 			return false
 		}
-		return slices.ContainsFunc(s.view(second).Troubles, func(t core.Trouble) bool { return t.Text == text })
+		return slices.ContainsFunc(s.view(second).Troubles, func(t problem.Trouble) bool { return t.Text == text })
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/fencing/watchdog"
 )
@@ -18,13 +19,13 @@ import (
 // arbitration is the state of that part on one machine.
 type arbitration struct {
 	mind        quorum.Mind // The first six are on the disk.
-	copies      cluster.CopyRecords
-	promises    map[string]cluster.Promise
+	copies      model.CopyRecords
+	promises    map[string]model.Promise
 	counter     uint64
-	left        []cluster.LeftRunning
-	maintenance cluster.Saved
+	left        []model.LeftRunning
+	maintenance model.Saved
 
-	unwritten *cluster.Unwritten // These two last until the next boot.
+	unwritten *model.Unwritten // These two last until the next boot.
 	confirmed time.Time
 
 	asker      quorum.Asker
@@ -34,7 +35,7 @@ type arbitration struct {
 	paused     []int
 }
 
-func (h *heart) recall(c *cluster.Config, saved *cluster.Saved) {
+func (h *heart) recall(c *model.Config, saved *model.Saved) {
 	c.Quorum.Mind, c.Quorum.Unwritten, c.Copies, c.Promises = h.mind, h.unwritten, h.copies, h.promises
 	c.StateCounter, c.Left = h.counter, h.left
 	saved.Confirmed = h.confirmed

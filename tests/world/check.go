@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/outdate"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
@@ -185,7 +186,7 @@ func (w *World) settled() string {
 			why = append(why, fmt.Sprintf("group %d runs on %v", g, on))
 		case !on[0].services[g].complete():
 			why = append(why, fmt.Sprintf("group %d runs only in part on %s: %s", g, on[0], on[0].services[g]))
-		case w.c.Failback != cluster.FailbackOff && on[0].name != gr.Home && !w.except("movedForAReason", w.commands):
+		case w.c.Failback != model.FailbackOff && on[0].name != gr.Home && !w.except("movedForAReason", w.commands):
 			why = append(why, fmt.Sprintf("group %d runs on %s, its home is %s", g, on[0], gr.Home))
 		}
 	}

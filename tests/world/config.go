@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/tests/kit/tracehash"
 )
 
@@ -14,7 +14,7 @@ type Config struct {
 	Protocol byte
 	Fencing  replica.Fencing // of drbd.conf
 	Rate     uint32          // of a resync, KiB/s; 0: drawn
-	Failback cluster.Failback
+	Failback model.Failback
 	PerGroup bool // failover per-group
 	Groups   int  // each with a resource of its own
 	Serial   bool
@@ -61,7 +61,7 @@ func (c *Config) strict() bool {
 // defaults are what a file in testdata need not say.
 func defaults() Config {
 	return Config{
-		Seed: 1, Protocol: 'C', Fencing: replica.DontCare, Failback: cluster.FailbackOff, Groups: 1, Serial: true,
+		Seed: 1, Protocol: 'C', Fencing: replica.DontCare, Failback: model.FailbackOff, Groups: 1, Serial: true,
 		Keepalive: 500 * time.Millisecond, Deadtime: 2250 * time.Millisecond, Initdead: 5 * time.Second,
 		WFC: 4 * time.Second, DegrWFC: 3 * time.Second, HandlerTime: 10 * time.Second,
 		Chaos: 30 * time.Second, Think: 200 * time.Millisecond,

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // story runs steps on a healthy cluster whose group is on a.
@@ -74,7 +75,7 @@ func TestPlainActiveNodeContinues(t *testing.T) {
 }
 
 func TestNodeWithTheClientsKeepsTheGroup(t *testing.T) {
-	for _, failback := range []cluster.Failback{cluster.FailbackOn, cluster.FailbackOff, cluster.FailbackLegacy} {
+	for _, failback := range []model.Failback{model.FailbackOn, model.FailbackOff, model.FailbackLegacy} {
 		for _, perGroup := range []bool{false, true} {
 			for _, fault := range []string{"cut eth", "cut eth out", "pause vm"} { // Only the first takes the carrier away.
 				for cut := range 2 {
@@ -201,7 +202,7 @@ func TestLoserOfAForkStaysBarredAfterAFailedDemotion(t *testing.T) {
 
 func TestLegacyFailbackFollowsAFork(t *testing.T) {
 	c := Classic(1)
-	c.Failback, c.Serial = cluster.FailbackLegacy, false
+	c.Failback, c.Serial = model.FailbackLegacy, false
 	story(t, c, func(w *World, a, b *machine) {
 		w.inflict("pause", a, 40*second)
 		w.expectOn(80*second, b)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/internal/sim"
 )
 
@@ -16,7 +16,7 @@ func Draw(seed uint64) Config {
 	c := defaults()
 	c.Seed = seed
 	c.Protocol = "CCCCCCAB"[r.Intn(8)]
-	c.Failback = []cluster.Failback{cluster.FailbackOff, cluster.FailbackOff, cluster.FailbackOn, cluster.FailbackLegacy}[r.Intn(4)]
+	c.Failback = []model.Failback{model.FailbackOff, model.FailbackOff, model.FailbackOn, model.FailbackLegacy}[r.Intn(4)]
 	c.PerGroup = seed%3 == 0
 	c.Groups = []int{1, 1, 1, 2}[r.Intn(4)]
 	c.Serial, c.Shared, c.Signed = r.Chance(0.7), r.Chance(0.3), r.Chance(0.2)

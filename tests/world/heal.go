@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 const (
@@ -167,7 +168,7 @@ func (w *World) help() {
 			}
 			continue
 		}
-		if w.c.Failback == cluster.FailbackLegacy { // it knows neither hb_standby nor hb_takeover
+		if w.c.Failback == model.FailbackLegacy { // it knows neither hb_standby nor hb_takeover
 			m = w.machines[g%2]
 			w.note("%s: heartbeat is restarted", m)
 			m.heart.event(cluster.Stop{})

@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/outdate"
 	"example.org/classicha.git/internal/sim"
 	"example.org/classicha.git/tests/kit/coretrace"
@@ -57,7 +58,7 @@ func (w *World) cluster() {
 	if w.c.Direct {
 		w.media = append(w.media, direct)
 	}
-	w.base = cluster.Config{
+	w.base = model.Config{
 		Nodes: []string{"serv-a", "serv-b"}, Links: w.media,
 		Keepalive: w.c.Keepalive, Deadtime: w.c.Deadtime, Warntime: w.c.Deadtime / 2, Initdead: w.c.Initdead,
 		Deadping: w.c.Deadtime, MaxRexmitDelay: 250 * time.Millisecond, HopFudge: 1,
@@ -65,7 +66,7 @@ func (w *World) cluster() {
 	}
 	for g := range w.c.Groups {
 		words := []string{fmt.Sprintf("drbddisk::r%d", g), fmt.Sprintf("Filesystem::/dev/drbd%d::/data%d::ext4", g, g), fmt.Sprintf("10.0.0.%d", 10+g), fmt.Sprintf("app%d", g)}
-		w.base.Groups = append(w.base.Groups, cluster.Group{Home: w.base.Nodes[g%2], Key: words[0], Resources: words})
+		w.base.Groups = append(w.base.Groups, model.Group{Home: w.base.Nodes[g%2], Key: words[0], Resources: words})
 	}
 	if w.init != nil {
 		w.base = w.init.coreConfig(w.base)
@@ -99,10 +100,10 @@ func (h *heart) start() {
 			return
 		}
 	}
-	h.begin(cluster.Saved{})
+	h.begin(model.Saved{})
 }
 
-func (h *heart) begin(saved cluster.Saved) {
+func (h *heart) begin(saved model.Saved) {
 	w := h.m.w
 	if h.core != nil || !h.m.power {
 		return
@@ -119,7 +120,7 @@ func (h *heart) begin(saved cluster.Saved) {
 	c.UUID[0] = byte(h.m.i + 1)
 	if h.inMaintenance() {
 		saved = h.heldInMaintenance()
-	} else if saved.Held == cluster.HoldNone && len(saved.Groups) == 0 {
+	} else if saved.Held == model.HoldNone && len(saved.Groups) == 0 {
 		saved.Groups = h.leftBehind()
 		saved.Found = len(saved.Groups) > 0
 		h.mayRun = slices.Clone(saved.Groups)
@@ -288,7 +289,7 @@ func (h *heart) copiedScript(a cluster.RunRC) {
 			return
 		}
 		for g := range h.m.w.base.Groups {
-			h.event(cluster.ByHand{Kind: cluster.Acquire, Groups: []int{g}, From: cluster.FromRC})
+			h.event(cluster.ByHand{Kind: model.Acquire, Groups: []int{g}, From: cluster.FromRC})
 		}
 		h.event(cluster.FromScript{Frame: []byte(">>>\nt=resource\nrsc_hold=foreign\ninfo=mach_down\n<<<\n")})
 	})

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // maintain is hb maint, without its retries.
@@ -23,7 +24,7 @@ func (h *heart) maintained(a cluster.MaintainDone) {
 func (h *heart) inMaintenance() bool { return h.maintenance.Maintenance.On() }
 
 // heldInMaintenance returns what a new daemon reads from that file. After a boot, the groups are held but do not run.
-func (h *heart) heldInMaintenance() cluster.Saved {
+func (h *heart) heldInMaintenance() model.Saved {
 	saved := h.maintenance
 	if h.mayRun == nil {
 		saved.Groups, saved.Idle = nil, slices.Concat(saved.Idle, saved.Groups)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
@@ -37,13 +38,13 @@ func (h *heart) check(a cluster.Ask) {
 
 // processEnded notifies the monitor that holds the main process of the group's unit.
 func (h *heart) processEnded(s *service) {
-	i := slices.IndexFunc(h.m.w.base.Monitors, func(m cluster.Monitor) bool { return m.Group == s.g && s.chain[m.Resource] == s.app && !m.OwnCheck })
+	i := slices.IndexFunc(h.m.w.base.Monitors, func(m model.Monitor) bool { return m.Group == s.g && s.chain[m.Resource] == s.app && !m.OwnCheck })
 	h.after(second/4, func() { h.event(cluster.Answered{Monitor: i, Answer: monitor.Bad}) })
 }
 
 func (h *heart) probe(a cluster.Probe) {
 	h.soon(func() {
-		stopped := func(r cluster.ResourceAt) bool { return !h.m.services[r.Group].chain[r.Resource].status() }
+		stopped := func(r model.ResourceAt) bool { return !h.m.services[r.Group].chain[r.Resource].status() }
 		h.event(cluster.Probed{ID: a.ID, Running: slices.DeleteFunc(slices.Clone(a.Resources), stopped)})
 	})
 }

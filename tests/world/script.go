@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // ReadScript reads a bad day with a name: lines "set NAME VALUE" for what is not as in
@@ -84,7 +84,7 @@ func (c *Config) set(name, value string) (err error) {
 		c.Fencing = []replica.Fencing{replica.DontCare, replica.ResourceOnly, replica.ResourceAndStonith}[n]
 	case "auto_failback":
 		word(&n, "legacy", "on", "off")
-		c.Failback = []cluster.Failback{cluster.FailbackLegacy, cluster.FailbackOn, cluster.FailbackOff}[n]
+		c.Failback = []model.Failback{model.FailbackLegacy, model.FailbackOn, model.FailbackOff}[n]
 	case "stonith":
 		word(&n, "off", "on")
 		c.Stonith = n == 1

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 const (
@@ -22,7 +23,7 @@ func (h *heart) job(a cluster.Run) {
 	for _, g := range a.Groups {
 		h.m.services[g].unfinished = true
 	}
-	if a.Kind == cluster.Acquire {
+	if a.Kind == model.Acquire {
 		for _, g := range a.Groups {
 			if key := w.base.Groups[g].Key; !slices.Contains(h.mayRun, key) {
 				h.mayRun = append(h.mayRun, key)
@@ -44,14 +45,14 @@ func (h *heart) job(a cluster.Run) {
 			return
 		}
 		g := a.Groups[k]
-		end := func(ok bool, state cluster.GroupState) {
+		end := func(ok bool, state model.GroupState) {
 			if h.run != run {
 				return
 			}
 			if !ok {
 				done.Failed, done.Reason = append(done.Failed, g), "a script failed"
 			}
-			if a.Kind != cluster.Restart {
+			if a.Kind != model.Restart {
 				h.event(cluster.GroupChanged{Group: g, State: state})
 			}
 			next(k + 1)
@@ -62,25 +63,25 @@ func (h *heart) job(a cluster.Run) {
 			s.app.killAfter = max(s.app.killAfter, limit)
 		}
 		switch a.Kind {
-		case cluster.Acquire:
+		case model.Acquire:
 			h.take(s, slices.Contains(a.Keep, g), func(started int) {
 				if started == 0 {
-					end(false, cluster.GroupFailed)
+					end(false, model.GroupFailed)
 					return
 				}
 				if started < len(s.chain) {
 					done.Parts, done.Reason = append(done.Parts, cluster.Part{Group: g, From: started}), "a script failed"
 				}
-				end(true, cluster.GroupRunning)
+				end(true, model.GroupRunning)
 			})
-		case cluster.Release:
+		case model.Release:
 			h.stopFrom(s, 0, func() {
 				s.active = false
-				end(true, cluster.GroupStopped)
+				end(true, model.GroupStopped)
 			})
-		case cluster.Restart:
+		case model.Restart:
 			h.stopFrom(s, a.From, func() {
-				h.startFrom(s, a.From, func(started int) { end(started == len(s.chain), cluster.GroupRunning) })
+				h.startFrom(s, a.From, func(started int) { end(started == len(s.chain), model.GroupRunning) })
 			})
 		default:
 			w.fail("contract", "%s: the world does not know the job %s", h.m, a.Kind)
@@ -93,15 +94,15 @@ func (h *heart) job(a cluster.Run) {
 func (h *heart) jobEnds(a cluster.Run, done cluster.JobDone) {
 	for _, g := range a.Groups {
 		h.m.services[g].unfinished = false
-		if a.Kind != cluster.Restart && slices.Contains(done.Failed, g) == (a.Kind == cluster.Acquire) {
+		if a.Kind != model.Restart && slices.Contains(done.Failed, g) == (a.Kind == model.Acquire) {
 			h.mayRun = slices.DeleteFunc(h.mayRun, func(k string) bool { return k == h.m.w.base.Groups[g].Key })
 		}
 	}
-	if a.Kind == cluster.Release && !h.m.w.pairs[0].State(h.m.i).Asleep {
+	if a.Kind == model.Release && !h.m.w.pairs[0].State(h.m.i).Asleep {
 		h.readMirrors()
 	}
 	h.event(done)
-	if a.Kind == cluster.Acquire {
+	if a.Kind == model.Acquire {
 		h.lookClosely()
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"example.org/classicha.git/drbdd/control/options"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/heartbeatd/admin/setup"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon"
 	"example.org/classicha.git/heartbeatd/daemon/daemontest"
@@ -30,7 +30,7 @@ const Rented = "W-rented"
 
 // settings is what hb init writes for PostgreSQL on two nodes, as the daemons read it.
 type settings struct {
-	core cluster.Config
+	core model.Config
 	ext  *config.Ext
 	net  replica.NetOptions
 	disk replica.DiskOptions
@@ -110,7 +110,7 @@ func must[T any](value T, err error) T {
 }
 
 // coreConfig returns the settings with the links, groups and policy of a world. Each group gets the monitors of PostgreSQL.
-func (s *settings) coreConfig(world cluster.Config) cluster.Config {
+func (s *settings) coreConfig(world model.Config) model.Config {
 	c := s.core
 	c.Links, c.Keys, c.PerGroup, c.FindStrays = world.Links, world.Keys, world.PerGroup, true
 	c.Groups, c.Monitors = nil, nil

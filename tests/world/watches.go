@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/daemon/daemontest"
 )
 
@@ -25,7 +26,7 @@ func (h *heart) readCarriers() {
 	if k := &w.cables; min(k.ethIn[h.m.i], k.ethOut[h.m.i]) > k.carrier[h.m.i] {
 		now.Links = []string{eth}
 		for g := range w.pairs {
-			now.Lost = append(now.Lost, cluster.LostCarrier{Group: g, Resource: 2, Interface: eth})
+			now.Lost = append(now.Lost, model.LostCarrier{Group: g, Resource: 2, Interface: eth})
 			if k.repl[0] > 0 && k.repl[1] > 0 || w.c.Setup == Rented {
 				now.Replication = append(now.Replication, g)
 			}

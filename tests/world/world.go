@@ -7,7 +7,7 @@ import (
 
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/replica/simworld"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/sim"
@@ -28,7 +28,7 @@ type World struct {
 
 	net            *sim.Net // of heartbeat
 	media          []string
-	base           cluster.Config
+	base           model.Config
 	keys           *message.Keys
 	cables         cables
 	vote           quorum.Baton // of the witness

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/service/samefiles"
-	"example.org/classicha.git/heartbeatd/status/stopnote"
-
-	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/status/health"
+	"example.org/classicha.git/heartbeatd/status/stopnote"
 )
 
 var errNewProblem = errors.New("the status shows a new problem")
@@ -34,11 +34,11 @@ const (
 const kindAdjustNeeded = "drbd_adjust_needed"
 
 // FixedByApply are the kinds of problems that an edit causes until it is applied on all nodes.
-var FixedByApply = []string{cluster.KindDrift, "reload_needed", kindAdjustNeeded}
+var FixedByApply = []string{model.KindDrift, "reload_needed", kindAdjustNeeded}
 
 func problemKey(p cluster.Problem) string { return p.Kind + " " + p.Subject }
 
-func failureKey(f cluster.FailureView) string {
+func failureKey(f model.FailureView) string {
 	return "failure " + f.Node + " " + f.Group + " " + f.Op
 }
 
@@ -56,8 +56,8 @@ func problemKeys(v *cluster.View) (keys []string) {
 		keys = append(keys, failureKey(f))
 	}
 	for _, g := range v.Groups {
-		failed := slices.ContainsFunc(v.Failures, func(f cluster.FailureView) bool { return f.Group == g.Key })
-		if !g.Disabled && (g.Check == cluster.CheckFailed || failed && g.State != "running") {
+		failed := slices.ContainsFunc(v.Failures, func(f model.FailureView) bool { return f.Group == g.Key })
+		if !g.Disabled && (g.Check == model.CheckFailed || failed && g.State != "running") {
 			keys = append(keys, downKey(g.Key))
 		}
 	}
@@ -75,7 +75,7 @@ type verdict struct {
 func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waiting string, err error) {
 	for _, p := range problems {
 		key := problemKey(p)
-		recovers := func(o cluster.Problem) bool { return o.Kind == cluster.KindRecovering && o.Subject == p.Subject }
+		recovers := func(o cluster.Problem) bool { return o.Kind == model.KindRecovering && o.Subject == p.Subject }
 		if problem.Of(p.Kind).Is(problem.Outage) && slices.ContainsFunc(problems, recovers) { // Taking the change back would begin the recovery again.
 			p.Severity = health.Busy
 		}

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/stopnote"
 )
 
 func TestItsOwnInterruptionDoesNotFailAChange(t *testing.T) {
-	for kind, fails := range map[string]bool{stopnote.Kind: false, cluster.KindMirrorNoData: true} {
+	for kind, fails := range map[string]bool{stopnote.Kind: false, model.KindMirrorNoData: true} {
 		j := verdict{record: &record{}, since: map[string]time.Duration{}}
 		problems := []cluster.Problem{{Kind: kind, Severity: health.Critical, Text: "redis is down"}}
 		_, _ = j.observe(problems, 0)

@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/resource/systemd"
 	"example.org/classicha.git/heartbeatd/status/stopnote"
@@ -28,7 +29,7 @@ type Daemon struct {
 	started  map[string]*config.Group // by HOME/KEY
 	failures map[string]string        // This is why a group did not start, by HOME/KEY.
 	watch    stopnote.Watch
-	noted    []cluster.Trouble
+	noted    []problem.Trouble
 }
 
 func idOf(g config.Group) string { return g.Home + "/" + g.Key }

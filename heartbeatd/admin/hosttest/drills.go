@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/service/drillstate"
 )
 
@@ -42,7 +43,7 @@ func (w *World) showDrills(v *cluster.View, n *Node) {
 		}
 		for _, member := range w.members() {
 			if r := member.drilled[g.Key]; r.Outcome == drillstate.Failed && g.Owner != member.Name {
-				v.Troubles = append(v.Troubles, cluster.Trouble{Node: member.Name, Kind: drillstate.KindFailed, Subject: g.Key, Text: r.Reason})
+				v.Troubles = append(v.Troubles, problem.Trouble{Node: member.Name, Kind: drillstate.KindFailed, Subject: g.Key, Text: r.Reason})
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -46,7 +47,7 @@ type Node struct {
 	Gateways    []netip.Addr
 	CheckFails  []host.Finding
 	CannotStart map[string]string // This is the result of Obstacles.
-	Troubles    []cluster.Trouble // heartbeat reports these besides what the world shows.
+	Troubles    []problem.Trouble // heartbeat reports these besides what the world shows.
 	Touched     []string          // The clocks say that these files were changed later here than on the peer.
 	Fenced      bool              // The cluster has fenced it.
 	Maintenance bool              // heartbeat starts and stops nothing, and defers the edits of a reload.

@@ -10,6 +10,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/overview"
@@ -46,7 +48,7 @@ func (w *World) view(n *Node) cluster.View {
 		} else {
 			node.Ours = other.Installed.Program == host.Heartbeatd
 			if other.Maintenance {
-				node.Maintenance = &cluster.Maintenance{Since: v.Started}
+				node.Maintenance = &model.Maintenance{Since: v.Started}
 			}
 		}
 		v.Nodes = append(v.Nodes, node)
@@ -81,22 +83,22 @@ func (w *World) showGroup(v *cluster.View, n *Node, g config.Group) {
 	}
 	for _, member := range w.members() {
 		if _, started := member.Daemon.started[id]; started {
-			view.Owner, view.State, view.Check = member.Name, "running", cluster.CheckPassed
+			view.Owner, view.State, view.Check = member.Name, "running", model.CheckPassed
 			view.Proofs = member.Proofs
 			local := func(r config.Resource) bool { return slices.Contains(member.OnlyLocalhost, r.Raw) }
 			if member.Daemon.conf.Ext.Proofs && slices.ContainsFunc(g.Resources, local) {
-				v.Troubles = append(v.Troubles, cluster.Trouble{Node: member.Name, Kind: proof.KindNotListening, Subject: g.Key, Text: "it listens only on localhost"})
+				v.Troubles = append(v.Troubles, problem.Trouble{Node: member.Name, Kind: proof.KindNotListening, Subject: g.Key, Text: "it listens only on localhost"})
 			}
 		}
 		if reason := member.Daemon.failures[id]; reason != "" && !slices.Contains(member.FailsAtReload, id) {
-			v.Failures = append(v.Failures, cluster.FailureView{Node: member.Name, Group: g.Key, Op: "start", Reason: reason})
+			v.Failures = append(v.Failures, model.FailureView{Node: member.Name, Group: g.Key, Op: "start", Reason: reason})
 		}
 	}
 	v.Groups = append(v.Groups, view)
 }
 
-func (w *World) mirrorView(n *Node, m *Mirror) cluster.MirrorView {
-	view := cluster.MirrorView{Name: m.Name, Connection: "WFConnection", Disk: n.diskState(m), PeerDisk: "DUnknown", Primary: m.Primary}
+func (w *World) mirrorView(n *Node, m *Mirror) model.MirrorView {
+	view := model.MirrorView{Name: m.Name, Connection: "WFConnection", Disk: n.diskState(m), PeerDisk: "DUnknown", Primary: m.Primary}
 	if peer, o := w.peerOf(n, m); peer != nil {
 		view.Connection, view.PeerDisk = cmp.Or(resyncState(m, o), "Connected"), peer.diskState(o)
 	} else if m.StandAlone {

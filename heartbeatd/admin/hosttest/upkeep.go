@@ -11,6 +11,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/service/backup/job"
 	"example.org/classicha.git/heartbeatd/status/overview"
 )
@@ -174,7 +176,7 @@ func (w *World) showDrift(v *cluster.View, n *Node) {
 			if peer.Files[name] == n.Files[name] {
 				continue
 			}
-			t := cluster.Trouble{Node: peer.Name, Kind: cluster.KindDrift, Subject: "files", Text: "files are not the same: " + name}
+			t := problem.Trouble{Node: peer.Name, Kind: model.KindDrift, Subject: "files", Text: "files are not the same: " + name}
 			v.Troubles, v.Warnings = append(v.Troubles, t), append(v.Warnings, t.Text)
 			for i, g := range v.Groups {
 				for _, node := range []string{n.Name, peer.Name} {

@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/fencing/witness"
@@ -63,7 +64,7 @@ func (w *World) showWitness(v *cluster.View, conf *config.Config) {
 		Witness: &cluster.WitnessView{Host: q.Witness, Status: "up", Baton: "free"}}
 	if !w.witnessAnswers(conf) {
 		v.Quorum.Witness.Status = "dead"
-		v.Troubles = append(v.Troubles, cluster.Trouble{Kind: "witness_unreachable", Node: v.Node, Subject: "witness", Text: "the witness does not answer"})
+		v.Troubles = append(v.Troubles, problem.Trouble{Kind: "witness_unreachable", Node: v.Node, Subject: "witness", Text: "the witness does not answer"})
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/setup"
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/status/stopnote"
 	"example.org/classicha.git/internal/redact"
 )
@@ -40,7 +41,7 @@ type adding struct {
 
 func (a *addition) changeOptions() change.Options {
 	_, remove := a.commands()
-	return change.Options{KeepWarnings: true, Inverse: `use "` + remove + `"`, Expected: []string{cluster.KindMirrorResync}}
+	return change.Options{KeepWarnings: true, Inverse: `use "` + remove + `"`, Expected: []string{model.KindMirrorResync}}
 }
 
 func (a *adding) save(ctx context.Context, p storage.Progress) error {

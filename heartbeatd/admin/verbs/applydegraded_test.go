@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file tests changes beside a node that fails, was away, or is in maintenance mode.
@@ -117,7 +118,7 @@ func TestMaintenanceModeRefusesOnlyAChangeOfResources(t *testing.T) {
 func TestMoveOffersNoForceForAnOutdatedStandby(t *testing.T) {
 	g := cluster.GroupView{Key: "db", Owner: "a", State: "running", Unfit: []cluster.UnfitView{{Node: "b", Reason: "it lacks data"}}}
 	v := cluster.View{Node: "a", Nodes: []cluster.NodeView{{Name: "b", Status: "active"}},
-		Mirrors: []cluster.MirrorView{{Group: "db", Name: "r0", Connection: "WFConnection", Disk: "UpToDate", PeerDisk: "Outdated"}}}
+		Mirrors: []model.MirrorView{{Group: "db", Name: "r0", Connection: "WFConnection", Disk: "UpToDate", PeerDisk: "Outdated"}}}
 	for _, force := range []bool{false, true} {
 		if err := refuseTarget(v, g, "b", force); err == nil || strings.Contains(err.Error(), "--force") {
 			t.Errorf("force=%t: %v", force, err)
@@ -127,7 +128,7 @@ func TestMoveOffersNoForceForAnOutdatedStandby(t *testing.T) {
 
 func TestADeadNodeNeedNotEndMaintenanceMode(t *testing.T) {
 	for _, keptServices := range []bool{false, true} {
-		v := cluster.View{Nodes: []cluster.NodeView{{Name: "b", Status: "dead", Maintenance: &cluster.Maintenance{Left: keptServices}}}}
+		v := cluster.View{Nodes: []cluster.NodeView{{Name: "b", Status: "dead", Maintenance: &model.Maintenance{Left: keptServices}}}}
 		if err := refuseMaintenance(v); (err != nil) != keptServices {
 			t.Errorf("it has kept its services: %t; got %v", keptServices, err)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/service/backup"
 	"example.org/classicha.git/heartbeatd/service/backup/job"
 	"example.org/classicha.git/internal/getopt"
@@ -105,7 +106,7 @@ func (c *call) startBackup(ctx context.Context, viewer string, g cluster.GroupVi
 			since = time.Now()
 			return "an earlier backup is still running on " + b.Node, nil
 		}
-		inSync := slices.ContainsFunc(v.Mirrors, func(m cluster.MirrorView) bool { return m.Group == g.Key && m.Whole() })
+		inSync := slices.ContainsFunc(v.Mirrors, func(m model.MirrorView) bool { return m.Group == g.Key && m.Whole() })
 		if b.Node == g.Owner && inSync && time.Since(since) < reportTime {
 			return "the standby has not yet offered to run the backup", nil
 		}

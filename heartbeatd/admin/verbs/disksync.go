@@ -12,7 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/admin/storage/disks"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file observes the mirrors for package disks, and carries out its steps.
@@ -153,7 +153,7 @@ func (c *call) syncStep(mirrors []disks.Mirror) run.Step {
 		if err := c.awaitMirrors(ctx, mirrors, disks.Mirror.Synced); err != nil {
 			return err
 		}
-		lags := func(v cluster.MirrorView) bool {
+		lags := func(v model.MirrorView) bool {
 			return !v.Whole() && slices.ContainsFunc(mirrors, func(m disks.Mirror) bool { return len(m) > 1 && (v.Name == m[0].Name() || v.Name == m[0].Resource) })
 		}
 		return c.Await(ctx, time.Minute, func() (string, error) {

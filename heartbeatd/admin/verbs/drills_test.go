@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/service/drillstate"
 	"example.org/classicha.git/heartbeatd/status/proof"
 )
@@ -92,7 +92,7 @@ func TestAStandbyWithAnotherDatabaseTakesNoEditBack(t *testing.T) {
 	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
 		withDrills(t, w, webConf, "# new", brokenService)
 		for _, key := range []string{"drbddisk::r0", "drbddisk::r1"} {
-			w.Nodes["b"].Troubles = append(w.Nodes["b"].Troubles, cluster.Trouble{Kind: proof.KindOtherVersion, Subject: key, Text: "b does not have postgres 17"})
+			w.Nodes["b"].Troubles = append(w.Nodes["b"].Troubles, problem.Trouble{Kind: proof.KindOtherVersion, Subject: key, Text: "b does not have postgres 17"})
 		}
 		rewrite(w, "a", webConf, "", "# new\n")
 		hb(t, w, "a", "apply -y")

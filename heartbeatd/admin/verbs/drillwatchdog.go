@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // watchdogDrill is one run of hb drill --watchdog. The peer's daemon keeps sending heartbeats while it leaves its watchdog
@@ -121,7 +122,7 @@ func (d *watchdogDrill) measure(fed time.Time) func(cluster.View) (waiting strin
 			arrived = [2]time.Duration{arrived[1], now}
 		}
 		switch {
-		case peer.Generation != generation, peer.Status == cluster.StatusDead.String():
+		case peer.Generation != generation, peer.Status == model.StatusDead.String():
 			d.result.DelayMS = (alive + keepalive).Milliseconds()
 			d.result.Result = judgeReset(d.result, alive)
 		case alive > d.result.Limit()+keepalive:

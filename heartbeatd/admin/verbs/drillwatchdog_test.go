@@ -12,6 +12,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 func pairWithWatchdogs(t *testing.T) *hosttest.World {
@@ -106,7 +107,7 @@ func TestASlowStatusDoesNotMakeAWatchdogLate(t *testing.T) {
 					time.Sleep(500 * time.Millisecond)
 					peer := cluster.NodeView{Name: "b", Status: "active", Generation: 1, LastMS: max(time.Since(fed)-reset, 0).Milliseconds()}
 					if peer.LastMS >= 3000 {
-						peer.Status = cluster.StatusDead.String()
+						peer.Status = model.StatusDead.String()
 					}
 					if i == slow {
 						time.Sleep(time.Second)

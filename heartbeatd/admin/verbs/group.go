@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/files"
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/status/overview"
@@ -167,7 +168,7 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 	default:
 		steps = slices.Concat(c.revive(v, g), steps, []run.Step{c.awaitGroup(v.Node, g, "is healthy", isHealthy)})
 	}
-	if stopped && len(conf.HA.Nodes) > 1 && slices.ContainsFunc(v.Mirrors, func(m cluster.MirrorView) bool { return m.Group == g.Key }) {
+	if stopped && len(conf.HA.Nodes) > 1 && slices.ContainsFunc(v.Mirrors, func(m model.MirrorView) bool { return m.Group == g.Key }) {
 		c.Printf("Note: If the nodes are shut down while group %s is stopped, it can be started again only when both are back, because neither knows whether its copy is the newer one.", g.Label())
 	}
 	return c.Do(ctx, steps)
@@ -206,11 +207,11 @@ func (c *call) withoutLocalName(ctx context.Context, conf *config.Config, group 
 
 // revive returns the steps that remove other reasons for which a group does not run.
 func (c *call) revive(v cluster.View, g cluster.GroupView) (steps []run.Step) {
-	failed := slices.ContainsFunc(v.Failures, func(f cluster.FailureView) bool { return f.Group == g.Key })
-	byHand := slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == "stopped_by_operator" && t.Subject == g.Key })
+	failed := slices.ContainsFunc(v.Failures, func(f model.FailureView) bool { return f.Group == g.Key })
+	byHand := slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == "stopped_by_operator" && t.Subject == g.Key })
 	switch {
 	case g.Disabled || g.Owner == "":
-	case g.State == "running" && (g.Check == cluster.CheckFailed || g.Check == cluster.CheckRetrying): // The monitor would wait for its next turn.
+	case g.State == "running" && (g.Check == model.CheckFailed || g.Check == model.CheckRetrying): // The monitor would wait for its next turn.
 		steps = append(steps, c.restartStep(v, g))
 	case g.State == "stopped" && !failed && (g.NotStarted == nil || g.NotStarted.Reason == problem.ReasonStopped || byHand):
 		steps = append(steps, run.Step{Text: "Start group " + g.Label() + " on " + g.Owner + ".", Run: func(ctx context.Context) error { return c.startGroup(ctx, v, g, false) }})
@@ -269,7 +270,7 @@ func groupIn(v cluster.View, g cluster.GroupView) (same cluster.GroupView, found
 }
 
 func isHealthy(g cluster.GroupView) bool {
-	return g.State == "running" && len(g.Absent) == 0 && slices.Contains([]cluster.CheckResult{"", cluster.CheckNone, cluster.CheckPassed}, g.Check)
+	return g.State == "running" && len(g.Absent) == 0 && slices.Contains([]model.CheckResult{"", model.CheckNone, model.CheckPassed}, g.Check)
 }
 
 // slowStop is the time after which a stop gets slowStopAdvice.
@@ -292,7 +293,7 @@ func (c *call) awaitGroup(node string, group cluster.GroupView, goal string, rea
 				return "", fmt.Errorf("%s no longer has the group %s", node, group.Label())
 			}
 			state := fmt.Sprintf("group %s is %s on %s", g.Label(), g.State, cmp.Or(g.Owner, "all nodes"))
-			if g.Check == cluster.CheckPending {
+			if g.Check == model.CheckPending {
 				state += ", but has not passed its check yet"
 			}
 			if g.State == "stopping" && time.Since(began) > slowStop {
@@ -301,7 +302,7 @@ func (c *call) awaitGroup(node string, group cluster.GroupView, goal string, rea
 			switch {
 			case reached(g):
 				return "", nil
-			case g.State == "starting" || g.State == "stopping" || g.Check == cluster.CheckPending:
+			case g.State == "starting" || g.State == "stopping" || g.Check == model.CheckPending:
 				active = time.Now()
 			case time.Since(active) > idleTime:
 				return "", fmt.Errorf("%s: %s; see \"hb status\"", state, cmp.Or(g.Reason, v.Health.Summary))

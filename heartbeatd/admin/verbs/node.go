@@ -21,6 +21,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/admin/storage/disks"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/service/drillstate"
 	"example.org/classicha.git/heartbeatd/status/health"
@@ -262,7 +263,7 @@ func (n *newcomer) steps(ctx context.Context) (steps []run.Step, err error) {
 	if !maps.Equal(n.current, n.joined) {
 		steps = append(steps, run.Step{Text: "Add " + n.name + " to the files of the running cluster.", Run: func(ctx context.Context) error {
 			return change.Apply(ctx, n.Session, n.joined, change.Options{Services: change.NoServices, KeepWarnings: true, Inverse: `go back to one server with "hb remove --all"`,
-				Expected: []string{cluster.KindNodeDead, "node_never_heard", "link_dead", "mirror_replication_lost", "mirror_resync"}})
+				Expected: []string{model.KindNodeDead, "node_never_heard", "link_dead", "mirror_replication_lost", "mirror_resync"}})
 		}})
 	}
 	if steps = append(steps, connect...); !n.member {
@@ -329,7 +330,7 @@ func (n *newcomer) finish(ctx context.Context) error {
 		if err := n.AwaitView(ctx, node, 2*time.Minute, func(v cluster.View) (string, error) {
 			if !slices.ContainsFunc(v.Nodes, func(o cluster.NodeView) bool { return o.Name == n.name && o.Status == "active" }) ||
 				slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool {
-					return p.Severity == health.Busy || p.Kind == cluster.KindDrift && time.Now().Before(compared)
+					return p.Severity == health.Busy || p.Kind == model.KindDrift && time.Now().Before(compared)
 				}) {
 				return v.Health.Summary, nil
 			}

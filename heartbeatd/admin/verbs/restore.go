@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/service/samefiles"
 	"example.org/classicha.git/internal/getopt"
@@ -249,7 +250,7 @@ func (r *restoration) start(ctx context.Context) error {
 		return err
 	}
 	// The repository may be read-only, and the restore may have filled a snapshot store.
-	if err := r.AwaitOK(ctx, recoveryTime, cluster.KindBackupFailed, cluster.KindSnapshotStore); err != nil {
+	if err := r.AwaitOK(ctx, recoveryTime, cluster.KindBackupFailed, model.KindSnapshotStore); err != nil {
 		return err
 	}
 	r.Printf("    The old /etc is still in %s. Delete it when you no longer need it, because it has secrets.", restoreDir)

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/service/drillstate"
 	"example.org/classicha.git/heartbeatd/status/health"
@@ -238,7 +239,7 @@ func (r *rollout) requireSameVersions(ctx context.Context, node, target string) 
 func onlyFilesDiffer(v cluster.View, g cluster.GroupView, node string) bool {
 	i := slices.IndexFunc(g.Unfit, func(u cluster.UnfitView) bool { return u.Node == node })
 	return i >= 0 && g.DataLoss.Text == "" && proof.Unmirrored(&v, g) == "" &&
-		slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == cluster.KindDrift && t.Text == g.Unfit[i].Reason }) &&
+		slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == model.KindDrift && t.Text == g.Unfit[i].Reason }) &&
 		!slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool {
 			return p.Severity != health.Busy && !slices.Contains(change.FixedByApply, p.Kind) && !problem.Of(p.Kind).Is(problem.Advisory)
 		})

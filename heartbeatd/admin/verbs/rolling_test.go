@@ -8,6 +8,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/proof"
 )
@@ -67,18 +69,18 @@ func TestRollingOverridesOnlyItsOwnDifference(t *testing.T) {
 		w.Nodes["b"].Files[packagedUnit] = "edited"
 		refused(t, w, "a", "rolling upgrade -y", "files are not the same")
 	})
-	drift := cluster.Trouble{Kind: cluster.KindDrift, Text: "files differ"}
+	drift := problem.Trouble{Kind: model.KindDrift, Text: "files differ"}
 	for name, c := range map[string]struct {
 		reason, loss, problem string
 		want                  bool
 	}{
-		"the difference": {drift.Text, "", cluster.KindDrift, true},
-		"another reason": {"no carrier", "", cluster.KindDrift, false},
+		"the difference": {drift.Text, "", model.KindDrift, true},
+		"another reason": {"no carrier", "", model.KindDrift, false},
 		"a hidden one":   {drift.Text, "", "standby_cannot_start", false},
-		"a loss of data": {drift.Text, "writes are lost", cluster.KindDrift, false},
+		"a loss of data": {drift.Text, "writes are lost", model.KindDrift, false},
 	} {
-		v := cluster.View{Troubles: []cluster.Trouble{drift}, Health: &cluster.Health{Problems: []cluster.Problem{{Kind: c.problem, Severity: health.Warning}}}}
-		g := cluster.GroupView{Unfit: []cluster.UnfitView{{Node: "b", Reason: c.reason}}, DataLoss: cluster.DataLoss{Text: c.loss}}
+		v := cluster.View{Troubles: []problem.Trouble{drift}, Health: &cluster.Health{Problems: []cluster.Problem{{Kind: c.problem, Severity: health.Warning}}}}
+		g := cluster.GroupView{Unfit: []cluster.UnfitView{{Node: "b", Reason: c.reason}}, DataLoss: model.DataLoss{Text: c.loss}}
 		if onlyFilesDiffer(v, g, "b") != c.want {
 			t.Errorf("%s: want force=%t", name, c.want)
 		}
@@ -109,7 +111,7 @@ func TestANodeWithAnotherSortOrderGetsTheGroupOnlyByForce(t *testing.T) {
 		w.Commands["upgrade"] = func(n *hosttest.Node) {
 			n.Troubles, w.Nodes["a"].Troubles = nil, nil
 			if n.Name == "b" {
-				n.Troubles = []cluster.Trouble{{Kind: proof.KindOtherVersion, Subject: key, Text: "b has another glibc"}}
+				n.Troubles = []problem.Trouble{{Kind: proof.KindOtherVersion, Subject: key, Text: "b has another glibc"}}
 			}
 		}
 		if _, err := hbWith(w, "a", hosttest.Fault{}, "rolling upgrade -y"); err == nil || !strings.Contains(err.Error(), "b has another glibc") {

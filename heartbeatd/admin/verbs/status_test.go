@@ -10,7 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/run"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/overview"
 	"example.org/classicha.git/heartbeatd/status/overview/samples"
 )
@@ -48,7 +48,7 @@ func TestStatusWaitsForOK(t *testing.T) {
 
 func TestStatusDoesNotWaitForAWitness(t *testing.T) {
 	v := samples.Healthy()
-	v.Troubles, v.Health = []cluster.Trouble{{Kind: "no_witness", Subject: "cluster", Text: "there is no witness"}}, nil
+	v.Troubles, v.Health = []problem.Trouble{{Kind: "no_witness", Subject: "cluster", Text: "there is no witness"}}, nil
 	for option, succeeds := range map[string]bool{"wait": true, "verbose": false} {
 		synctest.Test(t, func(t *testing.T) {
 			var out bytes.Buffer

@@ -8,14 +8,16 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/setup"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
 func TestMoveNeedsForceToLeaveDataBehind(t *testing.T) {
 	for kind, refuses := range map[string]bool{proof.KindUnmirrored: true, proof.KindMaybeUnmirrored: false} {
-		g := cluster.GroupView{Key: "wiki", Owner: "a", State: "running", Check: cluster.CheckFailed}
+		g := cluster.GroupView{Key: "wiki", Owner: "a", State: "running", Check: model.CheckFailed}
 		v := cluster.View{Groups: []cluster.GroupView{g}, Nodes: []cluster.NodeView{{Name: "b", Status: "active"}},
-			Troubles: []cluster.Trouble{{Node: "a", Kind: kind, Subject: g.Key, Text: "/var/lib/wiki"}}}
+			Troubles: []problem.Trouble{{Node: "a", Kind: kind, Subject: g.Key, Text: "/var/lib/wiki"}}}
 		if err, forced := refuseTarget(v, g, "b", false), refuseTarget(v, g, "b", true); (err != nil) != refuses || forced != nil {
 			t.Errorf("%s: got %v, and with --force %v", kind, err, forced)
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/wording"
@@ -34,7 +35,7 @@ const (
 )
 
 // LeftOut is the event that stands for alerts that found no room.
-const LeftOut cluster.AlertEvent = "left_out"
+const LeftOut model.AlertEvent = "left_out"
 
 // Options is what a Queue needs.
 type Options struct {

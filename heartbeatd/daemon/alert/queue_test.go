@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/tests/kit/testkit"
@@ -62,8 +63,8 @@ func queue(log *lines, program string, args ...string) *Queue {
 func TestVariables(t *testing.T) {
 	program, file := script(t, `echo "$# $1|$HA_alert_event|$HA_alert_node|$HA_alert_group|$HA_alert_from|$HA_alert_to|$HA_alert_reason|$CRM_alert_kind|$CRM_alert_node|$CRM_alert_rsc|$CRM_alert_task|$CRM_alert_rc|$CRM_alert_desc|$CRM_alert_recipient|$CRM_alert_node_sequence|${CRM_alert_attribute_name-unset}"`)
 	q := queue(&lines{}, program, "192.168.77.9", "b c")
-	q.Tell(cluster.Alert{Event: cluster.AlertNodeDead, Node: "serv-a", Reason: "serv-a is dead\nSubject: x"})
-	q.Tell(cluster.Alert{Event: cluster.AlertMoved, Node: "serv-b", Group: "10.0.0.3", From: "serv-a", To: "serv-b", Reason: "it runs"})
+	q.Tell(cluster.Alert{Event: model.AlertNodeDead, Node: "serv-a", Reason: "serv-a is dead\nSubject: x"})
+	q.Tell(cluster.Alert{Event: model.AlertMoved, Node: "serv-b", Group: "10.0.0.3", From: "serv-a", To: "serv-b", Reason: "it runs"})
 	q.Close()
 	want := "2 192.168.77.9|node_dead|serv-a||||serv-a is dead Subject: x|node|serv-a||||lost|192.168.77.9|1|unset\n" +
 		"2 192.168.77.9|moved|serv-b|10.0.0.3|serv-a|serv-b|it runs|resource|serv-b|10.0.0.3|start|0|ok|192.168.77.9|2|unset\n"
@@ -81,8 +82,8 @@ setsid sleep 300 & echo "$!"
 sleep 300`)
 	log := &lines{}
 	q := New(Options{Lines: []config.AlertLine{{Program: program}}, Env: []string{"PATH=" + os.Getenv("PATH")}, Log: log, Start: start, limit: time.Second, end: 10 * time.Second})
-	q.Tell(cluster.Alert{Event: cluster.AlertNodeDead, Node: "a"})
-	q.Tell(cluster.Alert{Event: cluster.AlertNodeDead, Node: "b"})
+	q.Tell(cluster.Alert{Event: model.AlertNodeDead, Node: "a"})
+	q.Tell(cluster.Alert{Event: model.AlertNodeDead, Node: "b"})
 	testkit.Eventually(t, "the second alert", func() bool { return strings.Contains(read(file), "told b") })
 	q.Close()
 	pid, _ := strconv.Atoi(strings.Fields(read(file))[0])
@@ -104,10 +105,10 @@ while [ ! -e "$1" ]; do sleep 0.05; done
 echo "$HA_alert_event $HA_alert_reason"`)
 	gate := filepath.Join(t.TempDir(), "open")
 	q := queue(&lines{}, program, gate)
-	q.Tell(cluster.Alert{Event: cluster.AlertNodeDead})
+	q.Tell(cluster.Alert{Event: model.AlertNodeDead})
 	begin := time.Now()
 	for range queueSize + 7 {
-		q.Tell(cluster.Alert{Event: cluster.AlertNodeBack})
+		q.Tell(cluster.Alert{Event: model.AlertNodeBack})
 	}
 	if d := time.Since(begin); d > 5*time.Second {
 		t.Errorf("whoever tells waits for %s", d)
@@ -128,7 +129,7 @@ func TestEnd(t *testing.T) {
 	log := &lines{}
 	q := New(Options{Lines: []config.AlertLine{{Program: program}}, Env: []string{"PATH=" + os.Getenv("PATH")}, Log: log, Start: start, limit: time.Minute, end: 100 * time.Millisecond})
 	for range 3 {
-		q.Tell(cluster.Alert{Event: cluster.AlertNodeDead})
+		q.Tell(cluster.Alert{Event: model.AlertNodeDead})
 	}
 	begin := time.Now()
 	q.Close()
@@ -149,7 +150,7 @@ func TestFailingProgram(t *testing.T) {
 	program, _ := script(t, "echo 'no route' >&2; exit 3")
 	log := &lines{}
 	q := New(Options{Lines: []config.AlertLine{{Program: program}, {Program: "/nowhere/tell"}, {Address: "root@example.org"}}, Log: log, Start: start})
-	q.Tell(cluster.Alert{Event: cluster.AlertNodeDead, Reason: "serv-a is dead"})
+	q.Tell(cluster.Alert{Event: model.AlertNodeDead, Reason: "serv-a is dead"})
 	q.Close()
 	for _, want := range []string{"exit status 3: no route (serv-a is dead)", "/nowhere/tell: no such file", "neither sendmail nor mail"} {
 		if !log.has(want) {
@@ -167,7 +168,7 @@ func TestMail(t *testing.T) {
 			t.Fatal(err)
 		}
 		q := New(Options{Lines: []config.AlertLine{{Address: "root@example.org"}}, Node: "serv-b", Mail: mail, Env: []string{"PATH=" + os.Getenv("PATH")}, Log: &lines{}, Start: start})
-		q.Tell(cluster.Alert{Event: cluster.AlertNodeDead, Node: "serv-a", Reason: "serv-a is dead\nBcc: x@example.org"})
+		q.Tell(cluster.Alert{Event: model.AlertNodeDead, Node: "serv-a", Reason: "serv-a is dead\nBcc: x@example.org"})
 		q.Close()
 		got := read(file)
 		want := "-i|root@example.org|To: root@example.org\nSubject: heartbeat on serv-b: serv-a is dead Bcc: x@example.org\n"
@@ -188,7 +189,7 @@ func retrying(t *testing.T, program, gate string, retry time.Duration, saved []B
 	q := New(Options{Lines: []config.AlertLine{{Program: program, Args: []string{gate}}}, Log: &lines{}, Start: start, Saved: saved, retry: retry, end: time.Minute})
 	t.Cleanup(q.Close)
 	for _, node := range nodes {
-		q.Tell(cluster.Alert{Event: cluster.AlertNodeDead, Node: node})
+		q.Tell(cluster.Alert{Event: model.AlertNodeDead, Node: node})
 	}
 	return q
 }

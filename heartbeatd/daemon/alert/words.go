@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 )
@@ -17,9 +18,9 @@ import (
 // This file is an alert as a program reads it: in variables of ours, and in those of Pacemaker's agents.
 
 // standardNames are the values of HA_alert_type that differ from those of HA_alert_event.
-var standardNames = map[cluster.AlertEvent]string{
-	cluster.AlertWell: "recovered", cluster.AlertLinkWell: "link_recovered", cluster.AlertResetDone: "fence_succeeded", cluster.AlertResetFailed: "fence_failed",
-	cluster.AlertSplit: "partition_ended", cluster.AlertDrift: "config_drift", LeftOut: "alerts_dropped",
+var standardNames = map[model.AlertEvent]string{
+	model.AlertWell: "recovered", model.AlertLinkWell: "link_recovered", model.AlertResetDone: "fence_succeeded", model.AlertResetFailed: "fence_failed",
+	model.AlertSplit: "partition_ended", model.AlertDrift: "config_drift", LeftOut: "alerts_dropped",
 }
 
 func environ(l config.AlertLine, node string, a told) []string {
@@ -67,17 +68,17 @@ func crm(a cluster.Alert) []string {
 		return attribute(strings.TrimSuffix(a.Kind+"-"+cmp.Or(a.Resource, a.Group), "-"), a.Severity)
 	}
 	switch a.Event {
-	case cluster.AlertNodeDead:
+	case model.AlertNodeDead:
 		return set("kind", "node", "desc", "lost")
-	case cluster.AlertNodeBack, cluster.AlertSplit:
+	case model.AlertNodeBack, model.AlertSplit:
 		return set("kind", "node", "desc", "member")
-	case cluster.AlertResetDone:
+	case model.AlertResetDone:
 		return set("kind", "fencing", "task", "reboot", "rc", "0", "desc", a.Reason)
-	case cluster.AlertResetFailed:
+	case model.AlertResetFailed:
 		return set("kind", "fencing", "task", "reboot", "rc", "1", "desc", a.Reason)
-	case cluster.AlertMoved, cluster.AlertWell:
+	case model.AlertMoved, model.AlertWell:
 		return operation("start", "0", "ok")
-	case cluster.AlertFailed:
+	case model.AlertFailed:
 		if a.Resource == "" {
 			return operation("start", "1", a.Reason)
 		}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/node/state"
@@ -12,7 +12,7 @@ import (
 
 // Save returns what the next incarnation must know: what runs here, and the lines by which it was started.
 // leftovers are those that Resume has returned.
-func Save(lines []plan.Line, s cluster.Saved, leftovers []plan.Resource) state.Held {
+func Save(lines []plan.Line, s model.Saved, leftovers []plan.Resource) state.Held {
 	h := state.Held{Class: s.Held.String(), Took: s.Took.String(), Groups: s.Groups, Idle: s.Idle, Dead: s.Dead,
 		PerGroup: s.PerGroup, Pinned: s.Pinned, Away: s.Away, Found: s.Found, Down: s.Down, Lost: s.Lost, Single: s.Single,
 		StopTimeExtended: s.StopTimeExtended}
@@ -22,7 +22,7 @@ func Save(lines []plan.Line, s cluster.Saved, leftovers []plan.Resource) state.H
 			line.Runs, line.Stopped, line.Due, line.Absent = s.Lines[i].Runs, s.Lines[i].Stopped, s.Lines[i].Due, s.Lines[i].Absent
 			line.Parked = s.Lines[i].Parked
 		}
-		if i := slices.IndexFunc(s.Stuck, func(x cluster.SavedStuck) bool { return x.Group == l.Key() }); i >= 0 {
+		if i := slices.IndexFunc(s.Stuck, func(x model.SavedStuck) bool { return x.Group == l.Key() }); i >= 0 {
 			line.Stuck = &state.HeldFailure{Time: s.Stuck[i].Time, Reason: s.Stuck[i].Reason}
 		}
 		h.Lines = append(h.Lines, line)
@@ -79,12 +79,12 @@ func loadLines(h *state.Held) (lines []plan.Line, s plan.State) {
 }
 
 // Resume translates what Save has returned to the present lines. The leftovers must be stopped, from the last to the first.
-func Resume(h state.Held, lines []plan.Line) (s cluster.Saved, leftovers []plan.Resource) {
-	s = cluster.Saved{Found: h.Found, Dead: h.Dead, PerGroup: h.PerGroup, Down: h.Down, Lost: h.Lost, Single: h.Single, StopTimeExtended: h.StopTimeExtended}
-	s.Held, _ = cluster.ParseClass(h.Class)
-	s.Took, _ = cluster.ParseClass(h.Took)
+func Resume(h state.Held, lines []plan.Line) (s model.Saved, leftovers []plan.Resource) {
+	s = model.Saved{Found: h.Found, Dead: h.Dead, PerGroup: h.PerGroup, Down: h.Down, Lost: h.Lost, Single: h.Single, StopTimeExtended: h.StopTimeExtended}
+	s.Held, _ = model.ParseClass(h.Class)
+	s.Took, _ = model.ParseClass(h.Took)
 	if len(h.Lines) == 0 && len(h.Groups) > 0 { // An earlier release has saved only the keys.
-		h.Lines = Save(lines, cluster.Saved{Groups: h.Groups}, nil).Lines
+		h.Lines = Save(lines, model.Saved{Groups: h.Groups}, nil).Lines
 	}
 	old, was := loadLines(&h)
 	p := plan.Steps(old, lines, was)
@@ -109,7 +109,7 @@ func Resume(h state.Held, lines []plan.Line) (s cluster.Saved, leftovers []plan.
 			s.Changed = append(s.Changed, l.Key())
 		}
 		if from.Stuck != nil {
-			s.Stuck = append(s.Stuck, cluster.SavedStuck{Group: l.Key(), Time: from.Stuck.Time, Reason: from.Stuck.Reason})
+			s.Stuck = append(s.Stuck, model.SavedStuck{Group: l.Key(), Time: from.Stuck.Time, Reason: from.Stuck.Reason})
 		} else if from.Interrupted {
 			s.Interrupted = append(s.Interrupted, l.Key())
 		}
@@ -118,7 +118,7 @@ func Resume(h state.Held, lines []plan.Line) (s cluster.Saved, leftovers []plan.
 }
 
 // inherit gives the group with the key all that was known about the group with the old key.
-func inherit(s *cluster.Saved, h *state.Held, old, key string) {
+func inherit(s *model.Saved, h *state.Held, old, key string) {
 	if slices.Contains(h.Idle, old) {
 		s.Idle = append(s.Idle, key)
 	}
@@ -130,18 +130,18 @@ func inherit(s *cluster.Saved, h *state.Held, old, key string) {
 	}
 	for _, v := range h.Services {
 		if v.Group == old {
-			s.Services = append(s.Services, cluster.SavedService{Group: key, Resource: v.Resource, Reason: v.Reason, Marked: v.Marked, Stopped: v.Stopped,
+			s.Services = append(s.Services, model.SavedService{Group: key, Resource: v.Resource, Reason: v.Reason, Marked: v.Marked, Stopped: v.Stopped,
 				Failing: v.Failing, Memory: monitor.Memory{Starts: v.Starts, Failures: v.Failures, Pauses: v.Pauses}})
 		}
 	}
 	for _, f := range h.FailedStops {
 		if f.Group == old {
-			s.FailedStops = append(s.FailedStops, cluster.SavedFailedStop{Node: f.Node, SavedStuck: cluster.SavedStuck{Group: key, Time: f.Time, Reason: f.Reason}})
+			s.FailedStops = append(s.FailedStops, model.SavedFailedStop{Node: f.Node, SavedStuck: model.SavedStuck{Group: key, Time: f.Time, Reason: f.Reason}})
 		}
 	}
 	for _, f := range h.FailedStarts {
 		if f.Group == old {
-			s.FailedStarts = append(s.FailedStarts, cluster.SavedStuck{Group: key, Time: f.Time, Reason: f.Reason})
+			s.FailedStarts = append(s.FailedStarts, model.SavedStuck{Group: key, Time: f.Time, Reason: f.Reason})
 		}
 	}
 }

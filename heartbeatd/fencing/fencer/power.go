@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/internal/pace"
 )
@@ -43,7 +44,7 @@ func (f *Fencer) heardAt(node string) (at time.Time, known bool) {
 		return at, false
 	}
 	for _, n := range v.Nodes {
-		if n.Name == node && n.LastMS >= 0 && n.Status != cluster.StatusDead.String() {
+		if n.Name == node && n.LastMS >= 0 && n.Status != model.StatusDead.String() {
 			at = v.Now.Add(-time.Duration(n.LastMS) * time.Millisecond)
 		}
 	}

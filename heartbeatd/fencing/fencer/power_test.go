@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
@@ -50,7 +51,7 @@ func (r *room) setDark(device string, dark bool) {
 }
 
 func critical(f *Fencer) bool {
-	return slices.ContainsFunc(f.Troubles(), func(t cluster.Trouble) bool { return t.Critical && t.Kind == "fence_device_failed" })
+	return slices.ContainsFunc(f.Troubles(), func(t problem.Trouble) bool { return t.Critical && t.Kind == "fence_device_failed" })
 }
 
 func (r *room) wantRefused(t *testing.T, f *Fencer, when string) {

@@ -9,11 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 func warnsOfPower(f *Fencer) bool {
-	return slices.ContainsFunc(f.Troubles(), func(t cluster.Trouble) bool { return t.Kind == PowerOnFailed })
+	return slices.ContainsFunc(f.Troubles(), func(t problem.Trouble) bool { return t.Kind == PowerOnFailed })
 }
 
 func TestFailedPowerOnIsRetriedAndShownUntilTheNodeReturns(t *testing.T) {

@@ -8,13 +8,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 const vmware = "fence_vmware_rest"
 
 func warnsOfSuspend(f *Fencer) bool {
-	return slices.ContainsFunc(f.Troubles(), func(t cluster.Trouble) bool { return t.Kind == "node_left_off" })
+	return slices.ContainsFunc(f.Troubles(), func(t problem.Trouble) bool { return t.Kind == "node_left_off" })
 }
 
 func TestGuestThatWasFoundOffStaysOff(t *testing.T) {

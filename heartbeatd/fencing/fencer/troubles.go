@@ -52,19 +52,19 @@ func (f *Fencer) whyNot(node string, devices []fence.Device) string {
 const maxTrouble = 200
 
 // Troubles returns the reasons why fencing, and therefore a failover to this node, might not work now.
-func (f *Fencer) Troubles() (list []cluster.Trouble) {
+func (f *Fencer) Troubles() (list []problem.Trouble) {
 	if !f.configured {
 		return nil
 	}
 	add := func(kind, subject, format string, args ...any) {
-		list = append(list, cluster.Trouble{Kind: kind, Subject: subject, Text: wording.Abridge(fmt.Sprintf(format, args...), maxTrouble)})
+		list = append(list, problem.Trouble{Kind: kind, Subject: subject, Text: wording.Abridge(fmt.Sprintf(format, args...), maxTrouble)})
 	}
 	self := f.members.Self
 	addDevice := func(kind, subject, state, output, remedy string) {
 		t := problem.Trouble{Kind: kind, Subject: subject, Text: "STONITH device " + subject + " " + state}
 		remedy += " on " + self
 		room := max(maxTrouble-len(t.Text+": ; "+remedy), maxTrouble/5)
-		list = append(list, cluster.Trouble(t.Quote(": ", wording.Abridge(output, room)).Advise(problem.AfterSemicolon, remedy)))
+		list = append(list, problem.Trouble(t.Quote(": ", wording.Abridge(output, room)).Advise(problem.AfterSemicolon, remedy)))
 	}
 	for _, g := range f.Gaps() {
 		add("fence_no_device", g.Node, "%s cannot fence %s: %s", self, g.Node, g.Why)

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 const (
@@ -83,7 +84,7 @@ type Cancel struct{}
 
 // Log is a line for the log.
 type Log struct {
-	Level cluster.Level
+	Level model.Level
 	Text  string
 }
 
@@ -235,7 +236,7 @@ func (r *Reconciler) readAsActive(c call, reading Reading) {
 	r.lastRead = r.now
 	if reading.Here {
 		if c.verifies {
-			r.log(cluster.Info, "traffic now goes to "+r.cfg.Node)
+			r.log(model.Info, "traffic now goes to "+r.cfg.Node)
 		}
 		r.known, r.target, r.warning, r.graceEnd = here, r.cfg.Node, reading.Warning, time.Time{}
 		r.succeed()
@@ -257,7 +258,7 @@ func (r *Reconciler) readAsStandby(c call, reading Reading) {
 		return
 	}
 	if c.verifies {
-		r.log(cluster.Info, "withdrawn, because the group does not run on "+r.cfg.Node)
+		r.log(model.Info, "withdrawn, because the group does not run on "+r.cfg.Node)
 	}
 	r.known, r.due, r.wait = unread, r.now.Add(standbyEvery), firstWait
 	if r.cfg.PerNode {

@@ -37,7 +37,7 @@ type modelEvent struct {
 	do func()
 }
 
-type model struct {
+type modelPair struct {
 	t       *testing.T
 	rand    *rand.Rand
 	now     time.Time
@@ -48,7 +48,7 @@ type model struct {
 	events  []modelEvent
 }
 
-func (m *model) after(longest time.Duration, do func()) {
+func (m *modelPair) after(longest time.Duration, do func()) {
 	at := m.now.Add(time.Duration(m.rand.Int64N(int64(longest))))
 	i := slices.IndexFunc(m.events, func(e modelEvent) bool { return e.at.After(at) })
 	if i < 0 {
@@ -57,13 +57,13 @@ func (m *model) after(longest time.Duration, do func()) {
 	m.events = slices.Insert(m.events, i, modelEvent{at, do})
 }
 
-func (m *model) restart(n *modelNode) {
+func (m *modelPair) restart(n *modelNode) {
 	n.r = New(Config{Node: n.name, Group: "db", Subject: "ip", PerNode: m.perNode, Interval: modelInterval})
 	n.op, n.callID, n.confirmed = 0, n.callID+1, false
 	m.step(n, nil)
 }
 
-func (m *model) step(n *modelNode, result *Result) {
+func (m *modelPair) step(n *modelNode, result *Result) {
 	maySet := n.serving.Role == cluster.RoleActive && n.serving.Hold == ""
 	for _, action := range n.r.Step(m.now, n.serving, result) {
 		switch action := action.(type) {
@@ -87,7 +87,7 @@ func (m *model) step(n *modelNode, result *Result) {
 	}
 }
 
-func (m *model) call(n *modelNode, op Op) {
+func (m *modelPair) call(n *modelNode, op Op) {
 	n.op, n.canceled, n.callID, n.calls = op, false, n.callID+1, n.calls+1
 	n.readWhileActive = n.serving.Role == cluster.RoleActive
 	id, fault, takes := n.callID, -1, 200*time.Millisecond
@@ -121,7 +121,7 @@ func (m *model) call(n *modelNode, op Op) {
 	})
 }
 
-func (m *model) become(n *modelNode, s cluster.Serving) {
+func (m *modelPair) become(n *modelNode, s cluster.Serving) {
 	if s.Role != n.serving.Role {
 		n.confirmed, n.readWhileActive = false, false
 	}
@@ -129,7 +129,7 @@ func (m *model) become(n *modelNode, s cluster.Serving) {
 	m.step(n, nil)
 }
 
-func (m *model) run(span time.Duration) {
+func (m *modelPair) run(span time.Duration) {
 	for end := m.now.Add(span); m.now.Before(end); {
 		next, do := end, func() {}
 		for _, n := range m.nodes {
@@ -145,7 +145,7 @@ func (m *model) run(span time.Duration) {
 	}
 }
 
-func (m *model) disturb() {
+func (m *modelPair) disturb() {
 	n := m.nodes[m.rand.IntN(2)]
 	s := n.serving
 	switch m.rand.IntN(6) {
@@ -166,7 +166,7 @@ func (m *model) disturb() {
 func TestModel(t *testing.T) {
 	for seed := range uint64(400) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			m := &model{t: t, rand: rand.New(rand.NewPCG(seed, 0)), now: epoch, perNode: seed%4 == 0, nodes: [2]*modelNode{{name: "a"}, {name: "b"}}}
+			m := &modelPair{t: t, rand: rand.New(rand.NewPCG(seed, 0)), now: epoch, perNode: seed%4 == 0, nodes: [2]*modelNode{{name: "a"}, {name: "b"}}}
 			a, b := m.nodes[0], m.nodes[1]
 			m.restart(a)
 			m.restart(b)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
@@ -51,10 +52,10 @@ func (r *Reconciler) state() string {
 }
 
 // Problem returns what is wrong. Its Kind is empty if nothing is.
-func (r *Reconciler) Problem() cluster.Trouble {
+func (r *Reconciler) Problem() problem.Trouble {
 	state := r.state()
 	if state == StateAnnounced && r.warning == "" || state == StateStandby && r.err == "" {
-		return cluster.Trouble{}
+		return problem.Trouble{}
 	}
 	c := &r.cfg
 	t, output := problem.Trouble{Subject: c.Subject}, r.err
@@ -77,7 +78,7 @@ func (r *Reconciler) Problem() cluster.Trouble {
 		t.Kind, t.Text = KindUnreadable, fmt.Sprintf("traffic would not follow a failover to %s: ", c.Node)
 	}
 	t.Text = r.prefix() + t.Text
-	return cluster.Trouble(t.Quote("", output))
+	return problem.Trouble(t.Quote("", output))
 }
 
 func (r *Reconciler) prefix() string { return "announce " + r.cfg.Subject + ": " }
@@ -133,17 +134,17 @@ func (r *Reconciler) logProblem() {
 	case t.Kind == "" && r.lastRead.Before(last.at):
 		return // Only the role has changed. The next read shows whether the problem is over.
 	case t.Kind == "":
-		r.log(cluster.Info, "the problem is resolved")
+		r.log(model.Info, "the problem is resolved")
 	case t.Kind == last.kind && (last.err != "" || r.err == "") && r.now.Sub(last.at) < relogAfter:
 		return
 	case t.Critical:
-		r.actions = append(r.actions, Log{cluster.Crit, t.Text})
+		r.actions = append(r.actions, Log{model.Crit, t.Text})
 	default:
-		r.actions = append(r.actions, Log{cluster.Warn, t.Text})
+		r.actions = append(r.actions, Log{model.Warn, t.Text})
 	}
 	r.logged = logged{t.Kind, t.Text, r.err, r.now}
 }
 
-func (r *Reconciler) log(level cluster.Level, text string) {
+func (r *Reconciler) log(level model.Level, text string) {
 	r.actions = append(r.actions, Log{level, r.prefix() + text})
 }

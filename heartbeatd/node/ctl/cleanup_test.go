@@ -9,10 +9,11 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 func TestCleanup(t *testing.T) {
-	want := cluster.CleanupDone{Forgotten: []cluster.Forgotten{{Resource: "apache2", Node: "serv-b", Failures: 3}}}
+	want := cluster.CleanupDone{Forgotten: []model.Forgotten{{Resource: "apache2", Node: "serv-b", Failures: 3}}}
 	var asked []string
 	s := serve(t, Options{Handle: func(_ context.Context, _ Peer, verb string, args []string) (any, error) {
 		asked = append(asked, fmt.Sprint(verb, args))

@@ -12,6 +12,8 @@ import (
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // This file finds the faults of a mirror that its connection and disk states do not show.
@@ -24,7 +26,7 @@ var (
 // untoldMirrors is the report of a node whose kernel has DRBD 9.
 func untoldMirrors(node string) cluster.HostTroubles {
 	text := "the state of the mirrors on " + node + " is unknown: DRBD 9 does not report it in " + kernelProc
-	return cluster.HostTroubles{Source: "mirrors", List: []cluster.Trouble{{Kind: "mirrors_not_reported", Subject: node, Text: text}}}
+	return cluster.HostTroubles{Source: "mirrors", List: []problem.Trouble{{Kind: "mirrors_not_reported", Subject: node, Text: text}}}
 }
 
 // readFaults takes them from drbdd's status of volume i of a resource.
@@ -42,13 +44,13 @@ func (v *volume) readFaults(r control.Resource, i int) {
 	}
 	switch {
 	case r.View.SuspFen:
-		v.suspended = cluster.SuspendedFencing
+		v.suspended = model.SuspendedFencing
 	case r.View.SuspNod:
-		v.suspended = cluster.SuspendedNoData
+		v.suspended = model.SuspendedNoData
 	case r.View.Susp:
-		v.suspended = cluster.SuspendedByUser
+		v.suspended = model.SuspendedByUser
 	case view.Waits && view.Role != wire.Primary:
-		v.suspended = cluster.SuspendedResuming
+		v.suspended = model.SuspendedResuming
 	}
 }
 
@@ -56,9 +58,9 @@ func (v *volume) readFaults(r control.Resource, i int) {
 func (v *volume) readDamage(r control.Resource, i int) {
 	view := r.View.Volumes[i]
 	s := view.Scrub
-	v.scrub = cluster.Scrub{Running: s.Running, Waiting: s.Blocked, Overdue: i < len(r.Volumes) && r.Volumes[i].Scrub.Overdue,
+	v.scrub = model.Scrub{Running: s.Running, Waiting: s.Blocked, Overdue: i < len(r.Volumes) && r.Volumes[i].Scrub.Overdue,
 		Finished: s.Finished.UTC(), Repaired: s.Last.Repaired, Unrepaired: s.Last.Undecided + s.Last.Unreadable, Changed: s.Last.Changed, OverLimit: s.OverLimit}
-	whole := cluster.MirrorView{Connection: v.conn, Disk: v.disk, PeerDisk: v.peer}.Whole()
+	whole := model.MirrorView{Connection: v.conn, Disk: v.disk, PeerDisk: v.peer}.Whole()
 	v.scrub.Resolved = s.Last.Undecided > 0 && s.Last.Unreadable == 0 && whole && v.undecided+v.outOfSync == 0
 	if i < len(r.Volumes) {
 		v.scrub.Checksums = uint8(100 * r.Volumes[i].Scrub.Covered / max(s.Total, 1))
@@ -67,7 +69,7 @@ func (v *volume) readDamage(r control.Resource, i int) {
 		v.scrub.Percent, v.scrub.Changed = percent(drbdstatus.ScrubPercent(s)), max(s.Last.Changed, s.Current.Changed)
 	}
 	if m := view.Media; m != nil {
-		v.badBlocks = cluster.BadBlocks{Unreadable: drbdstatus.UnreadableBlocks(view), Repaired: m.Rewritten + m.Corrected, Corrected: m.Corrected, LastRepair: m.LastRepair.UTC()}
+		v.badBlocks = model.BadBlocks{Unreadable: drbdstatus.UnreadableBlocks(view), Repaired: m.Rewritten + m.Corrected, Corrected: m.Corrected, LastRepair: m.LastRepair.UTC()}
 	}
 }
 
@@ -76,7 +78,7 @@ var procSuspended = regexp.MustCompile(` ds:\S+ +(?:[ABC] +)?s\S+ *$`)
 
 func (v *volume) readProcFlags(line string) {
 	if procSuspended.MatchString(line) {
-		v.suspended = cluster.SuspendedByKernel
+		v.suspended = model.SuspendedByKernel
 	}
 }
 
@@ -109,7 +111,7 @@ func (v volume) differing() uint64 {
 
 // stalledOn is what the requests of a stalled or slow volume wait for, if drbdd reports that.
 func (v volume) stalledOn() string {
-	if v.suspended != cluster.SuspendedStalled && v.slow == "" && v.waitsFor != arbiter.WaitsForRecord {
+	if v.suspended != model.SuspendedStalled && v.slow == "" && v.waitsFor != arbiter.WaitsForRecord {
 		return ""
 	}
 	return v.waitsFor
@@ -156,7 +158,7 @@ func (w *stallWatch) mark(now time.Time, volumes []volume) (stalling bool) {
 		}
 		next[id] = s
 		if now.Sub(s.since) >= limit {
-			v.suspended = cluster.SuspendedStalled
+			v.suspended = model.SuspendedStalled
 		}
 	}
 	*w = next

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 func TestKernelMirrorFaults(t *testing.T) {
@@ -20,13 +20,13 @@ func TestKernelMirrorFaults(t *testing.T) {
 	if err != nil || len(got) != 3 {
 		t.Fatalf("got %+v, %v", got, err)
 	}
-	if v := got[0]; v.suspended != cluster.SuspendedByKernel || v.pending != 3 || v.moved != 7 || v.differing() != 0 {
+	if v := got[0]; v.suspended != model.SuspendedByKernel || v.pending != 3 || v.moved != 7 || v.differing() != 0 {
 		t.Errorf("the suspended volume is %+v", v)
 	}
 	if v := got[1]; v.suspended != "" || v.differing() != 8 {
 		t.Errorf("the volume with differences is %+v", v)
 	}
-	if v := got[2]; v.suspended != cluster.SuspendedByKernel {
+	if v := got[2]; v.suspended != model.SuspendedByKernel {
 		t.Errorf("the volume without a protocol is %+v", v)
 	}
 }
@@ -37,8 +37,8 @@ func TestStallNeedsWaitingRequestsAndNoProgress(t *testing.T) {
 	for i, step := range []struct {
 		pending int
 		moved   uint64
-		want    cluster.Suspension
-	}{{0, 5, ""}, {0, 5, ""}, {1, 5, ""}, {1, 6, ""}, {1, 6, cluster.SuspendedStalled}, {1, 7, ""}} {
+		want    model.Suspension
+	}{{0, 5, ""}, {0, 5, ""}, {1, 5, ""}, {1, 6, ""}, {1, 6, model.SuspendedStalled}, {1, 7, ""}} {
 		volumes := []volume{{resource: "r0", pending: step.pending, moved: step.moved}}
 		now = now.Add(stallLimit)
 		if w.mark(now, volumes); volumes[0].suspended != step.want {
@@ -51,7 +51,7 @@ func TestStallNeedsWaitingRequestsAndNoProgress(t *testing.T) {
 func TestReadsDoNotEndTheWaitForTheFailureRecord(t *testing.T) {
 	var w stallWatch
 	now := time.Now()
-	for i, want := range []cluster.Suspension{"", cluster.SuspendedStalled, cluster.SuspendedStalled} {
+	for i, want := range []model.Suspension{"", model.SuspendedStalled, model.SuspendedStalled} {
 		volumes := []volume{{resource: "r0", pending: 1, moved: uint64(i), waitsFor: arbiter.WaitsForRecord}}
 		now = now.Add(2 * time.Second)
 		w.mark(now, volumes)

@@ -12,13 +12,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
 // fileTroubles names the backing files that were deleted, renamed or replaced. drbdd goes on with the open file, so the
 // mirror looks healthy until the next attach, which finds no copy or an old one.
-func fileTroubles(node string, running []control.Resource) (list []cluster.Trouble) {
+func fileTroubles(node string, running []control.Resource) (list []problem.Trouble) {
 	all := drbddVolumes(control.Answer{Resources: running})
 	for _, r := range running {
 		for i, v := range r.Volumes[:min(len(r.Volumes), len(r.View.Volumes))] {
@@ -34,7 +34,7 @@ func fileTroubles(node string, running []control.Resource) (list []cluster.Troub
 			}
 			for _, file := range slices.Sorted(maps.Keys(fates)) {
 				if fate := fates[file]; fate != "" {
-					list = append(list, cluster.Trouble{Kind: "backing_file_gone", Subject: name,
+					list = append(list, problem.Trouble{Kind: "backing_file_gone", Subject: name,
 						Text: fmt.Sprintf("mirror %s on %s: %s was %s, so this copy is lost at the next restart", name, node, file, fate)})
 				}
 			}
@@ -71,10 +71,10 @@ func deletedLoopFile(device string) (file string, deleted bool) {
 
 // storeTroubles names the mirrors that have a backup, but no snapshot store on this node. Each node has its own drbdd.cf,
 // and the backup would fail only when it is this node's turn.
-func storeTroubles(node string, backups []config.Backup, running []control.Resource) (list []cluster.Trouble) {
+func storeTroubles(node string, backups []config.Backup, running []control.Resource) (list []problem.Trouble) {
 	for _, r := range running {
 		if name := r.View.Name; r.Snapshots == nil && slices.ContainsFunc(backups, func(b config.Backup) bool { return b.Mirror == name }) {
-			list = append(list, cluster.Trouble{Kind: "snapshot_store_missing", Subject: name,
+			list = append(list, problem.Trouble{Kind: "snapshot_store_missing", Subject: name,
 				Text: fmt.Sprintf("mirror %s has no snapshot store on %s, so a backup on that node would fail", name, node)})
 		}
 	}

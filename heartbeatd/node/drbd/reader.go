@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Reader turns readings of DRBD into reports for the core. It is the part of a Watch that does no I/O.
@@ -49,7 +50,7 @@ func (r *Reader) report(now time.Time, volumes []volume, err error) (cluster.Mir
 }
 
 // unassigned returns the volumes that no group names. A Primary among them stays listed while DRBD does not answer.
-func (r *Reader) unassigned(volumes []volume, err error) []cluster.MirrorView {
+func (r *Reader) unassigned(volumes []volume, err error) []model.MirrorView {
 	uses := r.promoted
 	if err == nil {
 		uses, r.promoted = nil, nil

@@ -32,7 +32,7 @@ const adjustNeeded = "drbd_adjust_needed"
 
 // watchSettings examines the readings of Run. It has its own goroutine, because drbd.conf may be on a disk that hangs.
 func (w *Watch) watchSettings(ctx context.Context) {
-	var reported []cluster.Trouble
+	var reported []problem.Trouble
 	for {
 		var running []control.Resource
 		select {
@@ -43,7 +43,7 @@ func (w *Watch) watchSettings(ctx context.Context) {
 		list := slices.Concat(keyTroubles(w.o.Node, running, time.Now()), waitTroubles(w.o.Node, running), fileTroubles(w.o.Node, running),
 			storeTroubles(w.o.Node, w.o.Backups, running))
 		for _, d := range differences(w.o.Node, drbdenv.MainFile(), w.uses, running) {
-			list = append(list, cluster.Trouble(problem.Trouble{Kind: d.kind, Subject: d.subject, Text: d.text}.Advise(problem.InBrackets, d.remedy)))
+			list = append(list, problem.Trouble(problem.Trouble{Kind: d.kind, Subject: d.subject, Text: d.text}.Advise(problem.InBrackets, d.remedy)))
 		}
 		if !slices.Equal(list, reported) {
 			reported = list
@@ -121,14 +121,14 @@ func isBeingAdded(resource string) bool {
 }
 
 // keyTroubles reports the certificates of a node once, although all its mirrors use them.
-func keyTroubles(node string, running []control.Resource, now time.Time) (list []cluster.Trouble) {
+func keyTroubles(node string, running []control.Resource, now time.Time) (list []problem.Trouble) {
 	for _, r := range running {
 		switch c := r.Certificates; {
 		case c.Problem != "":
-			return []cluster.Trouble{{Kind: "tls_keys_unusable", Subject: node,
+			return []problem.Trouble{{Kind: "tls_keys_unusable", Subject: node,
 				Text: fmt.Sprintf("mirror %s could not reconnect on %s: %s", r.View.Name, node, c.Problem)}}
 		case !c.Expires.IsZero() && c.Expires.Sub(now) < tlskeys.ExpiryWarning:
-			list = []cluster.Trouble{{Kind: "tls_certificate_expiring", Subject: node,
+			list = []problem.Trouble{{Kind: "tls_certificate_expiring", Subject: node,
 				Text: fmt.Sprintf("the TLS certificate in %s on %s expires on %s (renew it, or the mirrors cannot reconnect)", c.File, node, c.Expires.UTC().Format(time.DateOnly))}}
 		}
 	}

@@ -18,7 +18,7 @@ import (
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/internal/proc"
@@ -43,10 +43,10 @@ type volume struct {
 	slow, evicted    string
 	waitsFor         string
 	lastCopy         bool
-	scrub            cluster.Scrub
-	badBlocks        cluster.BadBlocks
+	scrub            model.Scrub
+	badBlocks        model.BadBlocks
 	encrypted        bool
-	suspended        cluster.Suspension
+	suspended        model.Suspension
 	pending          int    // requests of applications
 	moved            uint64 // KiB read, written, sent and received
 	pingTimeout      time.Duration
@@ -82,7 +82,7 @@ func (u Use) has(v volume) bool {
 }
 
 // mirrorViews is what read tells of the volumes that groups use.
-func mirrorViews(uses []Use, read func() ([]volume, error)) (list []cluster.MirrorView) {
+func mirrorViews(uses []Use, read func() ([]volume, error)) (list []model.MirrorView) {
 	volumes, err := read()
 	if errors.Is(err, errUntold) {
 		return nil
@@ -94,13 +94,13 @@ func mirrorViews(uses []Use, read func() ([]volume, error)) (list []cluster.Mirr
 				continue
 			}
 			found = true
-			list = append(list, cluster.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent,
+			list = append(list, model.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent,
 				Scrub: v.scrub, BadBlocks: v.badBlocks,
 				Undecided: v.undecided, OutOfSync: v.differing(), SplitBrain: v.splitBrain, Suspended: v.suspended, Encrypted: v.encrypted,
 				SnapshotProblem: v.snapshotProblem, Slow: v.slow, Evicted: v.evicted, LastCopy: v.lastCopy, WaitsFor: v.stalledOn(), Primary: v.role == "Primary"})
 		}
 		if !found {
-			m := cluster.MirrorView{Group: u.group, Name: u.resource, Problem: "it is not up"}
+			m := model.MirrorView{Group: u.group, Name: u.resource, Problem: "it is not up"}
 			if err != nil {
 				m.Problem = err.Error()
 			}
@@ -108,7 +108,7 @@ func mirrorViews(uses []Use, read func() ([]volume, error)) (list []cluster.Mirr
 				m.Slow = m.Problem
 			}
 			if errors.Is(err, errDrbddSilent) || errors.Is(err, errDrbddGone) {
-				m.Suspended = cluster.SuspendedNoDaemon
+				m.Suspended = model.SuspendedNoDaemon
 			}
 			list = append(list, m)
 		}

@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/resource"
 )
@@ -29,7 +30,7 @@ var procConf = config.Mirrors{File: "/etc/drbd.conf", List: []config.Mirror{
 func TestMirrorViews(t *testing.T) {
 	uses := Uses(groupOf("10.0.0.3", "drbddisk::r0", "apache"), groupOf("drbddisk::r0/1"), groupOf("drbddisk::r7"))
 	got := mirrorViews(uses, func() ([]volume, error) { return kernelVolumes([]byte(procText), procConf) })
-	want := []cluster.MirrorView{
+	want := []model.MirrorView{
 		{Group: "10.0.0.3", Name: "r0/0", Connection: "SyncSource", Disk: "UpToDate", PeerDisk: "Inconsistent", Percent: 34.5, Primary: true},
 		{Group: "10.0.0.3", Name: "r0/1", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate", Primary: true},
 		{Group: "drbddisk::r0/1", Name: "r0/1", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate", Primary: true},
@@ -73,7 +74,7 @@ func TestWaitingApplicationsAreASuspension(t *testing.T) {
 	var r control.Resource
 	r.View.Volumes = []replica.VolumeView{{Waits: true}, {}}
 	got := drbddVolumes(control.Answer{Resources: []control.Resource{r}})
-	if got[0].suspended != cluster.SuspendedResuming || got[1].suspended != "" {
+	if got[0].suspended != model.SuspendedResuming || got[1].suspended != "" {
 		t.Errorf("the volumes are %+v", got)
 	}
 }
@@ -108,10 +109,10 @@ func TestMirrorsThatNoGroupNames(t *testing.T) {
 	reader := Reader{uses: Uses(groupOf("drbddisk::r0/0"))}
 	volumes, err := kernelVolumes([]byte(procText), procConf)
 	got, _ := reader.report(time.Time{}, volumes, err)
-	if want := (cluster.MirrorView{Name: "r0/1", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate", Primary: true}); len(got.Unassigned) != 1 || got.Unassigned[0] != want {
+	if want := (model.MirrorView{Name: "r0/1", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate", Primary: true}); len(got.Unassigned) != 1 || got.Unassigned[0] != want {
 		t.Errorf("got %+v, want %+v", got.Unassigned, want)
 	}
-	if got, _ = reader.Unanswered(time.Time{}, false); len(got.Unassigned) != 1 || got.Unassigned[0].Suspended != cluster.SuspendedNoDaemon || !got.Unassigned[0].Primary {
+	if got, _ = reader.Unanswered(time.Time{}, false); len(got.Unassigned) != 1 || got.Unassigned[0].Suspended != model.SuspendedNoDaemon || !got.Unassigned[0].Primary {
 		t.Errorf("without drbdd: %+v", got.Unassigned)
 	}
 	if got, _ = reader.Answered(time.Time{}, control.Answer{}); got.Unassigned != nil {

@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/internal/pace"
@@ -60,7 +61,7 @@ func (w *Watch) Run(ctx context.Context) {
 		waiting = append(waiting, w.lookRequests()...)
 		volumes, err := w.read(ctx)
 		now, wait := reader.report(time.Now(), volumes, err)
-		now.Unassigned = slices.DeleteFunc(now.Unassigned, func(m cluster.MirrorView) bool { return isBeingAdded(m.Resource()) })
+		now.Unassigned = slices.DeleteFunc(now.Unassigned, func(m model.MirrorView) bool { return isBeingAdded(m.Resource()) })
 		if old := w.volumes.Swap(&volumes); !slices.Equal(diskViews(*old), diskViews(volumes)) {
 			w.o.DisksChanged()
 		}
@@ -94,7 +95,7 @@ func (w *Watch) Run(ctx context.Context) {
 // interval returns the time until the next reading.
 func interval(last cluster.Mirrors, stalling bool) time.Duration {
 	drbdd := last.PingTimeout > 0
-	watched := func(m cluster.MirrorView) bool {
+	watched := func(m model.MirrorView) bool {
 		return !m.Whole() || m.Suspended != "" || m.Slow != "" || drbdd
 	}
 	switch {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/status/health"
@@ -102,7 +103,7 @@ func (t *Tracker) Observe(now time.Time, v *cluster.View) {
 
 // observeCorrections marks a backup that may have read wrong data. The repair of an unreadable block does not count,
 // because a backup that reads such a block fails.
-func (t *Tracker) observeCorrections(now time.Time, mirrors []cluster.MirrorView) {
+func (t *Tracker) observeCorrections(now time.Time, mirrors []model.MirrorView) {
 	var count uint64
 	at := t.CorrectedAt
 	for _, m := range mirrors {
@@ -114,7 +115,7 @@ func (t *Tracker) observeCorrections(now time.Time, mirrors []cluster.MirrorView
 		t.Corrected, t.CorrectedAt = count, at
 	}
 	t.CorrectedAt = min(t.CorrectedAt, now.UnixMilli())
-	differs := slices.ContainsFunc(mirrors, func(m cluster.MirrorView) bool { return m.Resource() == t.Mirror && m.Undecided > 0 })
+	differs := slices.ContainsFunc(mirrors, func(m model.MirrorView) bool { return m.Resource() == t.Mirror && m.Undecided > 0 })
 	if t.Good.Node == t.Node && (differs || t.Good.Began < t.CorrectedAt) {
 		t.Good.Suspect = true
 	}
@@ -122,9 +123,9 @@ func (t *Tracker) observeCorrections(now time.Time, mirrors []cluster.MirrorView
 
 // rankOf does not trust a disconnected standby, whose disk may be UpToDate although the active node has written since.
 func rankOf(v *cluster.View, g cluster.GroupView, mirror string) rank {
-	volumes := slices.DeleteFunc(slices.Clone(v.Mirrors), func(m cluster.MirrorView) bool { return m.Resource() != mirror })
+	volumes := slices.DeleteFunc(slices.Clone(v.Mirrors), func(m model.MirrorView) bool { return m.Resource() != mirror })
 	ownerLives := slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == g.Owner && n.Status == "active" })
-	stale := func(m cluster.MirrorView) bool { return m.Disk != "UpToDate" || g.Owner != v.Node && !m.Connected() }
+	stale := func(m model.MirrorView) bool { return m.Disk != "UpToDate" || g.Owner != v.Node && !m.Connected() }
 	switch {
 	case v.Shutdown, v.Maintenance, g.State != "running", !ownerLives, len(volumes) == 0, slices.ContainsFunc(volumes, stale):
 		return unable
@@ -206,15 +207,15 @@ func (t *Tracker) View() cluster.BackupView {
 
 // Troubles returns the problems that this node reports. Only the first node by name reports an overdue or suspect backup,
 // so that it alerts once. A node that has just started first waits for its peer, which may know of a newer backup.
-func (t *Tracker) Troubles(now time.Time) (list []cluster.Trouble) {
+func (t *Tracker) Troubles(now time.Time) (list []problem.Trouble) {
 	about := "the backup of group " + cmp.Or(t.GroupName, t.Key) + " "
 	add := func(kind, text string) {
-		list = append(list, cluster.Trouble{Kind: kind, Subject: t.Key, Text: wording.Abridge(about+text, longestProblem)})
+		list = append(list, problem.Trouble{Kind: kind, Subject: t.Key, Text: wording.Abridge(about+text, longestProblem)})
 	}
 	if t.Failure != "" {
 		failed := problem.Trouble{Kind: cluster.KindBackupFailed, Subject: t.Key, Text: about + "failed on " + t.Node}
 		room := max(longestProblem-len(failed.Text+": "), longestProblem/5)
-		list = append(list, cluster.Trouble(failed.Quote(": ", wording.Abridge(t.Failure, room))))
+		list = append(list, problem.Trouble(failed.Quote(": ", wording.Abridge(t.Failure, room))))
 	}
 	informed := len(t.peers) > 0 || now.Sub(t.firstSeen) >= settleTime
 	first := !slices.ContainsFunc(t.peers, func(r report) bool { return r.node < t.Node })

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -26,7 +27,7 @@ func newPair(t *testing.T) *pair {
 	groups := []cluster.GroupView{{Owner: "a", State: "running"}}
 	for i, name := range []string{"a", "b"} {
 		p.views[i] = cluster.View{Node: name, Groups: groups, Nodes: []cluster.NodeView{{Name: "a", Status: "active"}, {Name: "b", Status: "active"}},
-			Mirrors: []cluster.MirrorView{{Name: "r0/0", Connection: "Connected", Disk: "UpToDate"}, {Name: "r0/1", Connection: "VerifyS", Disk: "UpToDate"}, {Name: "r1"}}}
+			Mirrors: []model.MirrorView{{Name: "r0/0", Connection: "Connected", Disk: "UpToDate"}, {Name: "r0/1", Connection: "VerifyS", Disk: "UpToDate"}, {Name: "r1"}}}
 		p.restart(i, Record{})
 	}
 	return p

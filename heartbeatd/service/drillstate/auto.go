@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/status/proof"
 )
@@ -84,7 +86,7 @@ func (t *Tracker) observeSpace(now time.Time, v *cluster.View) {
 // observeLinks postpones the drills while a client link of this node is down, because the sandbox would lack that network.
 // A drill follows when the link is back: one that was running when it went down says nothing.
 func (t *Tracker) observeLinks(now time.Time, v *cluster.View) {
-	if slices.ContainsFunc(v.Troubles, func(p cluster.Trouble) bool { return p.Kind == "standby_no_carrier" && p.Node == v.Node }) {
+	if slices.ContainsFunc(v.Troubles, func(p problem.Trouble) bool { return p.Kind == "standby_no_carrier" && p.Node == v.Node }) {
 		t.obstacle = "a client link of this node is down"
 		t.need(now)
 	}
@@ -108,7 +110,7 @@ func (t *Tracker) need(now time.Time) { t.needed, t.neededSince = now, cmp.Or(t.
 // observeRole lets a real start outrank later failures only if the last drill has not passed. Otherwise the sandbox
 // suits the service, and a new failure shows that something has changed.
 func (t *Tracker) observeRole(now time.Time, v *cluster.View, g cluster.GroupView) {
-	degraded := func(p cluster.Trouble) bool { return p.Kind == "service_degraded" && p.Subject == g.Key }
+	degraded := func(p problem.Trouble) bool { return p.Kind == "service_degraded" && p.Subject == g.Key }
 	switch {
 	case g.Owner != v.Node:
 		if t.role != standby {
@@ -118,7 +120,7 @@ func (t *Tracker) observeRole(now time.Time, v *cluster.View, g cluster.GroupVie
 	case t.role == unknown:
 		t.role = owner
 	case t.role == owner:
-	case g.State == "running" && (g.Check == cluster.CheckPassed || g.Check == cluster.CheckNone) && !slices.ContainsFunc(v.Troubles, degraded):
+	case g.State == "running" && (g.Check == model.CheckPassed || g.Check == model.CheckNone) && !slices.ContainsFunc(v.Troubles, degraded):
 		t.role, t.started = owner, realStart{at: now}
 	default:
 		t.role = starting

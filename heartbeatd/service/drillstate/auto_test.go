@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -24,8 +26,8 @@ func newNode(t *testing.T) *node {
 	n := &node{t: t, now: time.Unix(1e9, 0), in: Inputs{Stamps: [3]uint32{1, 1, 1}}, yields: Result{Outcome: Passed}}
 	n.Drill = config.Drill{DrillLine: config.DrillLine{Auto: true, Every: 24 * time.Hour}}
 	n.view = cluster.View{Node: "b", Stable: true, Nodes: []cluster.NodeView{{Name: "a", Status: "active"}},
-		Groups:  []cluster.GroupView{{Key: "db", Owner: "a", State: "running", Check: cluster.CheckPassed}},
-		Mirrors: []cluster.MirrorView{{Group: "db", Disk: "UpToDate", PeerDisk: "UpToDate"}}}
+		Groups:  []cluster.GroupView{{Key: "db", Owner: "a", State: "running", Check: model.CheckPassed}},
+		Mirrors: []model.MirrorView{{Group: "db", Disk: "UpToDate", PeerDisk: "UpToDate"}}}
 	return n
 }
 
@@ -103,7 +105,7 @@ func TestDrillThatCannotRunWarnsAfterADay(t *testing.T) {
 func TestFullFileSystemIsNotBlamedOnTheStandby(t *testing.T) {
 	n := newNode(t)
 	n.Group.Resources = []config.Resource{config.ParseResource("Filesystem::/dev/drbd0::/srv/::ext4", config.Env{})}
-	report := func(dir string) { n.view.Troubles = []cluster.Trouble{{Node: "a", Kind: "storage_full", Subject: dir}} }
+	report := func(dir string) { n.view.Troubles = []problem.Trouble{{Node: "a", Kind: "storage_full", Subject: dir}} }
 	n.yields = Result{Outcome: Failed, Fault: Service}
 	report("/srv")
 	n.want(time.Hour, "")
@@ -118,7 +120,7 @@ func TestFullFileSystemIsNotBlamedOnTheStandby(t *testing.T) {
 func TestDrillWaitsForTheClientNetworkAndIsRepeatedAfterIt(t *testing.T) {
 	n := newNode(t)
 	linkDownOn := func(node string) {
-		n.view.Troubles = []cluster.Trouble{{Node: node, Kind: "standby_no_carrier", Subject: "eth0"}}
+		n.view.Troubles = []problem.Trouble{{Node: node, Kind: "standby_no_carrier", Subject: "eth0"}}
 	}
 	n.yields = Result{Outcome: Failed, Fault: Service}
 	linkDownOn("b")
@@ -146,7 +148,7 @@ func TestRealStartOutranksADrillUntilSomethingChanges(t *testing.T) {
 	n := newNode(t)
 	n.yields = Result{Outcome: Failed, Fault: Service}
 	n.want(15*time.Minute, "qq drill_failed")
-	n.view.Troubles = []cluster.Trouble{{Kind: "service_degraded", Subject: "db"}}
+	n.view.Troubles = []problem.Trouble{{Kind: "service_degraded", Subject: "db"}}
 	n.runGroup()
 	n.want(time.Minute, "q drill_failed")
 	n.view.Troubles = nil

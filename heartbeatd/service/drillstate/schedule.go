@@ -174,7 +174,7 @@ func (t *Tracker) View(now time.Time) (cluster.DrillView, bool) {
 }
 
 // Troubles returns the warnings. The active node has none: its monitors say more than an old drill.
-func (t *Tracker) Troubles(now time.Time, node string) (list []cluster.Trouble) {
+func (t *Tracker) Troubles(now time.Time, node string) (list []problem.Trouble) {
 	if t.standbySince.IsZero() {
 		return nil
 	}
@@ -184,7 +184,7 @@ func (t *Tracker) Troubles(now time.Time, node string) (list []cluster.Trouble) 
 		if found = found.Quote(": ", output); kind == KindMissed { // The cause of a failure needs all the room.
 			found = found.Advise(problem.InBrackets, "run hb drill --standby there")
 		}
-		list = append(list, cluster.Trouble(found))
+		list = append(list, problem.Trouble(found))
 	}
 	limit := missedAfter + t.Drill.Timeout
 	if t.Drill.Auto {

@@ -6,15 +6,16 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
 // Events of alerts about the verdict. A problem of a mirror has its kind as the event if its rule says so.
 const (
-	EventProblem         cluster.AlertEvent = "problem"
-	EventResolved        cluster.AlertEvent = "resolved"
-	EventMirrorRecovered cluster.AlertEvent = "mirror_recovered"
+	EventProblem         model.AlertEvent = "problem"
+	EventResolved        model.AlertEvent = "resolved"
+	EventMirrorRecovered model.AlertEvent = "mirror_recovered"
 )
 
 // A problem alerts when it has lasted for a while, so that what the cluster repairs at once wakes nobody. It is resolved
@@ -151,7 +152,7 @@ func knownOver(p cluster.Problem, v cluster.View) bool {
 	if slices.ContainsFunc(Of(v).Problems, func(o cluster.Problem) bool { return o.Kind == worseKinds[p.Kind] && o.Subject == p.Subject }) {
 		return false
 	}
-	if p.Kind == cluster.KindLinkDead {
+	if p.Kind == model.KindLinkDead {
 		p.Node = p.Subject
 	}
 	if g := groupOf(p, v); g != nil && !works(*g) && !StoppedOnPurpose(*g) || awaitsProof(p, v) {
@@ -161,7 +162,7 @@ func knownOver(p cluster.Problem, v cluster.View) bool {
 }
 
 func works(g cluster.GroupView) bool {
-	return g.State == "running" && !slices.Contains([]cluster.CheckResult{cluster.CheckPending, cluster.CheckRetrying, cluster.CheckFailed}, g.Check)
+	return g.State == "running" && !slices.Contains([]model.CheckResult{model.CheckPending, model.CheckRetrying, model.CheckFailed}, g.Check)
 }
 
 func groupOf(p cluster.Problem, v cluster.View) *cluster.GroupView {
@@ -172,19 +173,19 @@ func groupOf(p cluster.Problem, v cluster.View) *cluster.GroupView {
 }
 
 func mirrorHealthy(name string, v cluster.View) bool {
-	return slices.ContainsFunc(v.Mirrors, func(m cluster.MirrorView) bool { return m.Name == name && m.Whole() }) &&
+	return slices.ContainsFunc(v.Mirrors, func(m model.MirrorView) bool { return m.Name == name && m.Whole() }) &&
 		!slices.ContainsFunc(Of(v).Problems, func(p cluster.Problem) bool { return isMirror(p) && p.Subject == name })
 }
 
 func (e *episode) alert(v cluster.View) cluster.Alert {
 	a := cluster.Alert{Event: EventProblem, Node: e.Node, Resource: e.Subject, Kind: e.Kind, Severity: e.Severity, Reason: e.Text}
 	if problem.Of(e.Kind).Alert == problem.OwnEvent {
-		a.Event = cluster.AlertEvent(e.Kind)
+		a.Event = model.AlertEvent(e.Kind)
 	}
 	if groupOf(e.Problem, v) != nil {
 		a.Group, a.Resource = e.Subject, ""
 	}
-	if i := slices.IndexFunc(v.Mirrors, func(m cluster.MirrorView) bool { return m.Name == e.Subject }); i >= 0 && isMirror(e.Problem) {
+	if i := slices.IndexFunc(v.Mirrors, func(m model.MirrorView) bool { return m.Name == e.Subject }); i >= 0 && isMirror(e.Problem) {
 		a.Group, a.Resource = v.Mirrors[i].Group, e.Subject
 	}
 	return a

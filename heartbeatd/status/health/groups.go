@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/internal/wording"
 )
@@ -27,9 +28,9 @@ func (j *judge) groups() {
 			j.secondOwner(g)
 			j.checks(g)
 		case "failed":
-			j.add(byText, cluster.KindGroupFailed, g.Key, nodes[0], fmt.Sprintf("group %s failed on %s", g.Label(), where))
+			j.add(byText, model.KindGroupFailed, g.Key, nodes[0], fmt.Sprintf("group %s failed on %s", g.Label(), where))
 		case "stuck":
-			j.add(byText, cluster.KindStopFailed, g.Key, nodes[0], fmt.Sprintf("group %s cannot be stopped on %s", g.Label(), where))
+			j.add(byText, model.KindStopFailed, g.Key, nodes[0], fmt.Sprintf("group %s cannot be stopped on %s", g.Label(), where))
 		case "starting", "stopping":
 			j.moving(g, g.State+" on "+nodes[0])
 		default:
@@ -59,7 +60,7 @@ func (j *judge) secondOwner(g cluster.GroupView) {
 	if j.history.age(condition{runsTwice, g.Key}) > j.reportTime() {
 		m, severity = byText, Critical
 	}
-	j.add(m, cluster.KindGroupTwice, g.Key, j.v.Node,
+	j.add(m, model.KindGroupTwice, g.Key, j.v.Node,
 		fmt.Sprintf("group %s runs on %s and on %s", g.Label(), g.Owner, strings.Join(g.AlsoOn, " and "))).Severity = severity
 }
 
@@ -68,11 +69,11 @@ func (j *judge) checks(g cluster.GroupView) {
 	switch {
 	case j.v.Recovering(g):
 		j.moving(g, "recovering on "+g.Owner)
-	case g.Check == cluster.CheckPending:
+	case g.Check == model.CheckPending:
 		j.moving(g, "waiting for its first successful check on "+g.Owner)
-	case g.Check == cluster.CheckRetrying:
+	case g.Check == model.CheckRetrying:
 		j.add(byText, "check_retrying", g.Key, g.Owner, fmt.Sprintf("the last check of group %s failed on %s and is being repeated", g.Label(), g.Owner))
-	case g.Check == cluster.CheckUnknown && g.Assumed:
+	case g.Check == model.CheckUnknown && g.Assumed:
 		j.add(ifOnlyCause, "check_not_reported", g.Key, g.Owner,
 			fmt.Sprintf("the health of group %s is unknown: %s does not report the results of monitors", g.Label(), g.Owner))
 	}
@@ -122,7 +123,7 @@ func (j *judge) stopped(g cluster.GroupView) {
 	}
 	gap := condition{betweenOwners, g.Key}
 	changesOwner := j.history.holds(gap) && j.history.age(gap) <= j.reportTime()
-	inTransition := changesOwner || !j.v.Stable || j.v.Shutdown || g.NotStarted != nil && g.NotStarted.Reason == cluster.ReasonResuming
+	inTransition := changesOwner || !j.v.Stable || j.v.Shutdown || g.NotStarted != nil && g.NotStarted.Reason == problem.ReasonParkedPeer
 	if inTransition && !j.history.nowhere[g.Key] && j.history.age(condition{unavailable, g.Key}) <= outageLimit {
 		j.moving(g, "waiting to be started")
 		return

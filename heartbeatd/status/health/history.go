@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
@@ -65,7 +66,7 @@ func (h History) Observe(now time.Time, v cluster.View) History {
 	starting := slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Status == "init" || n.Status == "up" })
 	note(unsettled, !v.Stable || v.Standby != "" || v.Shutdown || starting)
 	for _, g := range v.Groups {
-		down, never := g.State != "running" && !StoppedOnPurpose(g) || g.Check == cluster.CheckPending, condition{neverAvailable, g.Key}
+		down, never := g.State != "running" && !StoppedOnPurpose(g) || g.Check == model.CheckPending, condition{neverAvailable, g.Key}
 		note(condition{unavailable, g.Key}, down)
 		note(never, down && (v.Status == "init" || v.Status == "up" || h.holds(never)))
 		note(condition{unproved, g.Key}, lacksProof(g) && !h.explained)
@@ -90,7 +91,7 @@ func (h History) After(verdict cluster.Health) History {
 	h.explained = slices.ContainsFunc(verdict.Problems, func(p cluster.Problem) bool { return !onlyLacksProof(p) })
 	h.nowhere = map[string]bool{}
 	for _, p := range verdict.Problems {
-		if p.Severity == Critical && (p.Kind == kindGroupStopped || p.Kind == cluster.KindGroupFailed) {
+		if p.Severity == Critical && (p.Kind == kindGroupStopped || p.Kind == model.KindGroupFailed) {
 			h.nowhere[p.Subject] = true
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // KindInterrupted is the problem of a node that has the note of a verb, while no verb runs.
@@ -13,7 +14,7 @@ const KindInterrupted = "command_interrupted"
 // still has the note.
 func dropStaleNotes(v *cluster.View) {
 	lacksNote := func(n cluster.NodeView) bool {
-		return n.Status == "active" && !n.Left && !slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == KindInterrupted && t.Node == n.Name })
+		return n.Status == "active" && !n.Left && !slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == KindInterrupted && t.Node == n.Name })
 	}
 	if slices.ContainsFunc(v.Nodes, lacksNote) {
 		dropNotes(v)

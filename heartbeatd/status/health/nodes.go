@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/internal/wording"
 )
@@ -13,7 +14,7 @@ import (
 func (j *judge) pingNodes() {
 	for _, n := range j.v.Nodes {
 		if n.Type == "ping" && n.Status == "dead" {
-			j.add(byText, cluster.KindPingDead, n.Name, j.v.Node, fmt.Sprintf("ping node %s does not answer", n.Name))
+			j.add(byText, model.KindPingDead, n.Name, j.v.Node, fmt.Sprintf("ping node %s does not answer", n.Name))
 		}
 	}
 }
@@ -25,7 +26,7 @@ func (j *judge) nodes() {
 		}
 		switch state := "node " + n.Name + " is " + nodeState(n); {
 		case n.Status == "dead" || n.Left:
-			j.add(byCount, cluster.KindNodeDead, n.Name, n.Name, state)
+			j.add(byCount, model.KindNodeDead, n.Name, n.Name, state)
 		case n.Status != "active":
 			j.add(byCount, "node_starting", n.Name, n.Name, state)
 		case j.late(n):
@@ -42,13 +43,13 @@ func (j *judge) nodes() {
 			if m.Reason != "" {
 				text += " (" + m.Reason + ")"
 			}
-			j.add(byText, cluster.KindMaintenance, n.Name, n.Name, text)
+			j.add(byText, model.KindMaintenance, n.Name, n.Name, text)
 		}
 	}
 	for _, n := range j.v.Nodes {
 		if dead := deadLinksTo(j.v, n); len(dead) > 0 {
-			t := problem.Trouble{Kind: cluster.KindLinkDead, Subject: n.Name, Node: j.v.Node, Text: j.v.Node + " receives no heartbeats from " + n.Name}
-			j.addTrouble(byCount, cluster.Trouble(t.Quote(" on ", strings.Join(dead, ", "))))
+			t := problem.Trouble{Kind: model.KindLinkDead, Subject: n.Name, Node: j.v.Node, Text: j.v.Node + " receives no heartbeats from " + n.Name}
+			j.addTrouble(byCount, problem.Trouble(t.Quote(" on ", strings.Join(dead, ", "))))
 		}
 	}
 }

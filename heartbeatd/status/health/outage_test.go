@@ -6,17 +6,18 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // BUSY has the exit code of OK, so it must not cover an outage that a client has long noticed.
 func TestBusyHidesNoOutage(t *testing.T) {
-	view := func(state string, check cluster.CheckResult) cluster.View {
+	view := func(state string, check model.CheckResult) cluster.View {
 		v := healthy()
 		v.Groups[0].State, v.Groups[0].Check, v.Groups[0].CheckMS, v.Stable = state, check, 3000, state != "stopped"
 		return v
 	}
 	var (
-		running, retrying, pending  = view("running", cluster.CheckPassed), view("running", cluster.CheckRetrying), view("running", cluster.CheckPending)
+		running, retrying, pending  = view("running", model.CheckPassed), view("running", model.CheckRetrying), view("running", model.CheckPending)
 		stopping, stopped, starting = view("stopping", ""), view("stopped", ""), view("starting", "")
 		booting, peerDead           = view("stopped", ""), view("stopped", "")
 	)

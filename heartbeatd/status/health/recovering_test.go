@@ -6,13 +6,15 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 func TestOutageStaysOpenWhileAServiceRecovers(t *testing.T) {
 	starting, recovering := healthy(), healthy()
 	starting.Groups[0].State = "starting"
 	g := &recovering.Groups[0]
-	g.Check, recovering.Troubles = cluster.CheckPending, []cluster.Trouble{{Node: g.Owner, Kind: cluster.KindRecovering, Subject: g.Key, Text: "no clients"}}
+	g.Check, recovering.Troubles = model.CheckPending, []problem.Trouble{{Node: g.Owner, Kind: model.KindRecovering, Subject: g.Key, Text: "no clients"}}
 
 	var history History
 	var alerter Alerter
@@ -42,7 +44,7 @@ func TestExpiryOfACertificateResolvesNothing(t *testing.T) {
 	var alerter Alerter
 	now, events := healthy().Now, ""
 	for _, kind := range []string{"certificate_expiring", "certificate_invalid"} {
-		v := with(cluster.Trouble{Node: healthy().Node, Kind: kind, Subject: "web", Text: kind})
+		v := with(problem.Trouble{Node: healthy().Node, Kind: kind, Subject: "web", Text: kind})
 		for range 30 {
 			now = now.Add(time.Second)
 			for _, a := range alerter.Step(now, v) {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 func TestThirdNodeSaysThatTheFailoverWaitsForFencing(t *testing.T) {
@@ -44,9 +46,9 @@ func TestRestartIsShownWithItsDuration(t *testing.T) {
 	const text = "db fails on b: no response"
 	view := func(state string) cluster.View {
 		v := healthy()
-		v.Groups[0].Owner, v.Groups[0].Check = "b", cluster.CheckFailed
-		v.Checks = []cluster.CheckView{{Resource: "db", Group: "db", Node: "b", State: state}, {Resource: "web", Group: "db", Node: "b", State: "good"}}
-		v.Troubles = []cluster.Trouble{{Node: "b", Kind: "service_failed", Subject: "db", Critical: true, Text: text}}
+		v.Groups[0].Owner, v.Groups[0].Check = "b", model.CheckFailed
+		v.Checks = []model.CheckView{{Resource: "db", Group: "db", Node: "b", State: state}, {Resource: "web", Group: "db", Node: "b", State: "good"}}
+		v.Troubles = []problem.Trouble{{Node: "b", Kind: "service_failed", Subject: "db", Critical: true, Text: text}}
 		v.Warnings = []string{"b: " + text}
 		return v
 	}

@@ -18,7 +18,7 @@ const relayAfter = 2 * time.Second
 // Relay gets the warnings that only one node can see into the verdicts of all nodes. The zero value is ready for use.
 type Relay struct {
 	since map[episodeID]time.Time
-	sent  []cluster.Trouble
+	sent  []problem.Trouble
 }
 
 // Report takes a View with its verdict. If the result has changed, the core must get it before the next call of Merge.
@@ -33,7 +33,7 @@ func (r *Relay) Report(now time.Time, v cluster.View) (report cluster.HostTroubl
 		if since[id] = cmp.Or(r.since[id], now); now.Sub(since[id]) < relayAfter {
 			continue
 		}
-		t := cluster.Trouble{Kind: p.Kind, Subject: p.Subject, Text: p.Text, Fact: p.Fact, Output: p.Output, Remedy: p.Remedy}
+		t := problem.Trouble{Kind: p.Kind, Subject: p.Subject, Text: p.Text, Fact: p.Fact, Output: p.Output, Remedy: p.Remedy}
 		if problem.Of(p.Kind).Is(problem.Anonymous) {
 			where := "on " + v.Node + ", "
 			t.Text, t.Fact = where+p.Text, where+cmp.Or(p.Fact, p.Text)
@@ -50,7 +50,7 @@ func (r *Relay) Report(now time.Time, v cluster.View) (report cluster.HostTroubl
 func (r *Relay) Merge(v *cluster.View) {
 	dropStaleNotes(v)
 	for _, sent := range r.sent {
-		if i := slices.IndexFunc(v.Troubles, func(t cluster.Trouble) bool {
+		if i := slices.IndexFunc(v.Troubles, func(t problem.Trouble) bool {
 			return t.Node == v.Node && t.Kind == sent.Kind && t.Subject == sent.Subject
 		}); i >= 0 {
 			if w := slices.Index(v.Warnings, v.Troubles[i].Text); w >= 0 {
@@ -68,14 +68,14 @@ func (r *Relay) Merge(v *cluster.View) {
 }
 
 // seenLocally reports whether this node has found the problem itself that a peer relays.
-func seenLocally(v *cluster.View, t cluster.Trouble) bool {
+func seenLocally(v *cluster.View, t problem.Trouble) bool {
 	if !problem.Of(t.Kind).Is(problem.Relayed) || t.Kind == kindReloadNeeded {
 		return false
 	}
 	if node, _, _ := strings.Cut(t.Subject, " "); node == v.Node { // Each end of a link has the other end in its subject.
 		t.Subject = t.Node + t.Subject[len(node):]
 	}
-	same := func(own cluster.Trouble) bool {
+	same := func(own problem.Trouble) bool {
 		return own.Kind == t.Kind && own.Subject == t.Subject
 	}
 	return slices.ContainsFunc(v.Causes, same)

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
-func addTrouble(v *cluster.View, node string, t cluster.Trouble) {
+func addTrouble(v *cluster.View, node string, t problem.Trouble) {
 	warning := t.Text
 	if t.Node = node; node != v.Node {
 		t.Relayed, warning = true, node+": "+t.Text
@@ -19,9 +21,9 @@ func TestWarningOfOneNodeIsShownOnceOnEach(t *testing.T) {
 	for want, fault := range map[string]func(v *cluster.View, peer int){
 		"a receives no heartbeats from b on eth0": func(v *cluster.View, peer int) {
 			v.Nodes[peer].Links[0].Status = "dead"
-			v.Warn(cluster.KindLinkDead, v.Nodes[peer].Name, "no heartbeats")
+			v.Warn(model.KindLinkDead, v.Nodes[peer].Name, "no heartbeats")
 		},
-		"on a, no answer": func(v *cluster.View, _ int) { v.Warn(cluster.KindPingDead, "router", "no answer") },
+		"on a, no answer": func(v *cluster.View, _ int) { v.Warn(model.KindPingDead, "router", "no answer") },
 		"losses":          func(v *cluster.View, peer int) { v.Warn("link_lossy", v.Nodes[peer].Name+" eth0", "losses") },
 	} {
 		var relay Relay
@@ -54,7 +56,7 @@ func TestWarningOfOneNodeIsShownOnceOnEach(t *testing.T) {
 func TestTextsOfThePeerAreNotRewritten(t *testing.T) {
 	const text = "the peer is unknown here, see this host's log"
 	v := healthy()
-	addTrouble(&v, "b", cluster.Trouble{Kind: "service_failed", Text: text})
+	addTrouble(&v, "b", problem.Trouble{Kind: "service_failed", Text: text})
 	new(Relay).Merge(&v)
 	if got := Of(v); len(got.Problems) != 1 || got.Problems[0].Text != text || !strings.HasPrefix(got.Summary, text) {
 		t.Errorf("got %+v, want %q", got, text)
@@ -65,7 +67,7 @@ func TestNoteOfAVerbCountsIfAllNodesHaveIt(t *testing.T) {
 	for nodes, want := range map[string]string{"a": OK, "b": OK, "a b": Warning} {
 		v := healthy()
 		for node := range strings.FieldsSeq(nodes) {
-			addTrouble(&v, node, cluster.Trouble{Kind: KindInterrupted, Subject: "a", Text: "interrupted"})
+			addTrouble(&v, node, problem.Trouble{Kind: KindInterrupted, Subject: "a", Text: "interrupted"})
 		}
 		new(Relay).Merge(&v)
 		if got, forHB := Of(v), WithoutInterruption(v); got.Severity != want || forHB.Severity != OK || strings.Contains(forHB.Summary, "interrupted") {

@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/internal/wording"
 )
 
 // EventDiskRepaired reports repairs of this node's disk. They are not part of the verdict, because the data is intact again.
-const EventDiskRepaired cluster.AlertEvent = "disk_repaired"
+const EventDiskRepaired model.AlertEvent = "disk_repaired"
 
 // repairsEvery is the least time between two alerts about one disk.
 const repairsEvery = 10 * time.Minute

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 func TestRepairAlerts(t *testing.T) {
@@ -25,7 +26,7 @@ func TestRepairAlerts(t *testing.T) {
 		{"an attach", 91, 62, 9, 0},
 		{"the first repair of a new disk", 92, 92, 1, 1},
 	} {
-		v := cluster.View{Health: &cluster.Health{}, Mirrors: []cluster.MirrorView{{Name: "r0", BadBlocks: cluster.BadBlocks{Repaired: c.blocks, LastRepair: at(c.lastRepair)}}}}
+		v := cluster.View{Health: &cluster.Health{}, Mirrors: []model.MirrorView{{Name: "r0", BadBlocks: model.BadBlocks{Repaired: c.blocks, LastRepair: at(c.lastRepair)}}}}
 		if got := a.Step(at(c.minute), v); len(got) != c.alerts || len(got) > 0 && got[0].Event != EventDiskRepaired {
 			t.Errorf("%s: got %+v, want %d alerts", c.name, got, c.alerts)
 		}
@@ -36,8 +37,8 @@ func TestOnlyACorrectionCastsDoubtOnBackups(t *testing.T) {
 	var a Alerter
 	for i, corrected := range []uint64{0, 1, 1} {
 		now := time.Unix(3600*int64(i), 0)
-		blocks := cluster.BadBlocks{Repaired: uint64(i + 1), Corrected: corrected, LastRepair: now}
-		got := a.repairAlerts(now, cluster.View{Node: "b", Mirrors: []cluster.MirrorView{{BadBlocks: blocks}}})
+		blocks := model.BadBlocks{Repaired: uint64(i + 1), Corrected: corrected, LastRepair: now}
+		got := a.repairAlerts(now, cluster.View{Node: "b", Mirrors: []model.MirrorView{{BadBlocks: blocks}}})
 		if len(got) != 1 || strings.Contains(got[0].Reason, "earlier backups from b") != (i == 1) {
 			t.Errorf("repair %d: got %+v", i, got)
 		}

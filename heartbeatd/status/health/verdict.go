@@ -14,6 +14,7 @@ import (
 	"unicode"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/internal/wording"
 )
@@ -105,10 +106,10 @@ const (
 
 // add records a problem with the severity of its row. The result is valid until the next call.
 func (j *judge) add(m mention, kind, subject, node, text string) *finding {
-	return j.addTrouble(m, cluster.Trouble{Kind: kind, Subject: subject, Node: node, Text: text})
+	return j.addTrouble(m, problem.Trouble{Kind: kind, Subject: subject, Node: node, Text: text})
 }
 
-func (j *judge) addTrouble(m mention, t cluster.Trouble) *finding {
+func (j *judge) addTrouble(m mention, t problem.Trouble) *finding {
 	p := cluster.Problem{Severity: problem.Of(t.Kind).Severity, Node: t.Node, Text: t.Text, Fact: t.Fact, Output: t.Output, Remedy: t.Remedy}
 	p.Kind, p.Subject = identify(t)
 	if t.Critical {
@@ -119,9 +120,9 @@ func (j *judge) addTrouble(m mention, t cluster.Trouble) *finding {
 }
 
 func (j *judge) troubles() {
-	seen := map[cluster.Trouble]bool{}
+	seen := map[problem.Trouble]bool{}
 	for _, t := range j.v.Troubles {
-		same := cluster.Trouble{Kind: t.Kind, Subject: t.Subject, Text: t.Text, Critical: t.Critical}
+		same := problem.Trouble{Kind: t.Kind, Subject: t.Subject, Text: t.Text, Critical: t.Critical}
 		if seen[same] { // Several nodes report it.
 			continue
 		}
@@ -131,7 +132,7 @@ func (j *judge) troubles() {
 			continue
 		}
 		j.addTrouble(byText, t).Relayed = t.Relayed &&
-			!slices.ContainsFunc(j.v.Troubles, func(o cluster.Trouble) bool { return o.Kind == KindAlertsBroken && o.Node == t.Node })
+			!slices.ContainsFunc(j.v.Troubles, func(o problem.Trouble) bool { return o.Kind == KindAlertsBroken && o.Node == t.Node })
 	}
 }
 
@@ -150,7 +151,7 @@ func (j *judge) warnings() {
 			ofText[t.Node+": "+t.Text] = i
 		}
 	}
-	causes := map[string]cluster.Trouble{}
+	causes := map[string]problem.Trouble{}
 	for _, c := range j.v.Causes {
 		causes[c.Text] = c
 	}
@@ -175,13 +176,13 @@ func (j *judge) warnings() {
 
 // identify returns the kind and subject of a trouble. One that has no valid kind is identified by its text
 // without the numbers, which change while it lasts.
-func identify(t cluster.Trouble) (kind, subject string) {
-	if cmp.Or(t.Kind, cluster.KindOther) != cluster.KindOther {
+func identify(t problem.Trouble) (kind, subject string) {
+	if cmp.Or(t.Kind, model.KindOther) != model.KindOther {
 		return t.Kind, t.Subject
 	}
 	words := slices.DeleteFunc(strings.Fields(t.Text), func(w string) bool { return unicode.IsDigit(rune(w[0])) })
 	const enough = 8
-	return cluster.KindOther, strings.Join(words[:min(len(words), enough)], " ")
+	return model.KindOther, strings.Join(words[:min(len(words), enough)], " ")
 }
 
 // mostMentions keeps the summary to one readable line when many groups have a problem.
@@ -197,7 +198,7 @@ func (j *judge) summary() string {
 		if f.mention == byText || f.mention == ifOnlyCause && !explained {
 			parts = append(parts, f.Text)
 		}
-		if f.Kind == cluster.KindLinkDead && f.mention == byCount && links > 0 {
+		if f.Kind == model.KindLinkDead && f.mention == byCount && links > 0 {
 			parts, links = append(parts, wording.Count(links, "link is", "links are")+" dead ("+f.Text+")"), 0
 		}
 		explained = explained || f.Severity != Busy

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -20,8 +22,8 @@ func healthy() cluster.View {
 	return cluster.View{
 		Node: "a", Now: start, Status: "active", Stable: true, DeadtimeMS: 10000, KeepaliveMS: 1000,
 		Nodes:   []cluster.NodeView{node("a"), node("b")},
-		Groups:  []cluster.GroupView{{Key: "db", Owner: "a", State: "running", Check: cluster.CheckPassed}},
-		Mirrors: []cluster.MirrorView{{Group: "db", Name: "r0", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"}},
+		Groups:  []cluster.GroupView{{Key: "db", Owner: "a", State: "running", Check: model.CheckPassed}},
+		Mirrors: []model.MirrorView{{Group: "db", Name: "r0", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"}},
 	}
 }
 
@@ -36,7 +38,7 @@ func kinds(h cluster.Health) string {
 func TestVerdict(t *testing.T) {
 	stopped := func(v *cluster.View) { v.Groups[0].State, v.Groups[0].Owner, v.Stable = "stopped", "", false }
 	starting := func(v *cluster.View) { v.Groups[0].State = "starting" }
-	pending := func(v *cluster.View) { v.Groups[0].Check = cluster.CheckPending }
+	pending := func(v *cluster.View) { v.Groups[0].Check = model.CheckPending }
 	twice := func(v *cluster.View) { v.Groups[0].AlsoOn = []string{"b"} }
 	for _, c := range []struct {
 		name            string
@@ -58,8 +60,8 @@ func TestVerdict(t *testing.T) {
 		{"slow start", starting, 45 * time.Second, Warning, "group_slow", "group db has been unavailable for 45 s and is starting on a"},
 		{"no check has passed yet", pending, time.Second, Busy, "group_moving", "2 of 2 nodes"},
 		{"no check passes for long", pending, time.Minute, Warning, "group_slow", "group db has been unavailable"},
-		{"a check failed once", func(v *cluster.View) { v.Groups[0].Check = cluster.CheckRetrying }, 0, Warning, "check_retrying", "the last check"},
-		{"the owner reports no checks", func(v *cluster.View) { v.Groups[0].Check, v.Groups[0].Assumed = cluster.CheckUnknown, true }, 0,
+		{"a check failed once", func(v *cluster.View) { v.Groups[0].Check = model.CheckRetrying }, 0, Warning, "check_retrying", "the last check"},
+		{"the owner reports no checks", func(v *cluster.View) { v.Groups[0].Check, v.Groups[0].Assumed = model.CheckUnknown, true }, 0,
 			Warning, "check_not_reported", "the health of group db is unknown"},
 		{"old report of the previous owner", twice, time.Second, Busy, "group_runs_twice", "2 of 2 nodes"},
 		{"two owners", twice, 3 * time.Second, Critical, "group_runs_twice", "group db runs on a and on b"},
@@ -73,14 +75,14 @@ func TestVerdict(t *testing.T) {
 		{"a warning in a transition", func(v *cluster.View) { v.Stable, v.Warnings = false, []string{"odd"} }, 0, Warning, "other transition", "odd; 2 of 2"},
 		{"a dead node counts once", func(v *cluster.View) {
 			v.Nodes[1].Status = "dead"
-			v.Warn(cluster.KindNodeDead, "b", "b does not answer")
+			v.Warn(model.KindNodeDead, "b", "b does not answer")
 		}, 0, Warning, "node_dead", "1 of 2 nodes active (b is dead)"},
 		{"a trouble of both nodes counts once", func(v *cluster.View) {
-			v.Troubles = []cluster.Trouble{{Node: "a", Kind: "duplicate_node", Text: "clone"}, {Node: "b", Kind: "duplicate_node", Text: "clone"}}
+			v.Troubles = []problem.Trouble{{Node: "a", Kind: "duplicate_node", Text: "clone"}, {Node: "b", Kind: "duplicate_node", Text: "clone"}}
 			v.Warnings = []string{"clone", "b: clone"}
 		}, 0, Warning, "duplicate_node", "clone; 2 of 2"},
 		{"a peer's trouble counts once", func(v *cluster.View) {
-			v.Troubles = []cluster.Trouble{{Node: "b", Kind: "state_unwritable", Text: "disk full"}}
+			v.Troubles = []problem.Trouble{{Node: "b", Kind: "state_unwritable", Text: "disk full"}}
 			v.Warnings = []string{"b: disk full"}
 		}, 0, Warning, "state_unwritable", "disk full; 2 of 2"},
 	} {
@@ -138,7 +140,7 @@ func (w *watcher) hold(seconds int, v cluster.View) (got []string) {
 	return got
 }
 
-func with(troubles ...cluster.Trouble) cluster.View {
+func with(troubles ...problem.Trouble) cluster.View {
 	v := healthy()
 	v.Troubles = troubles
 	return v
@@ -160,7 +162,7 @@ func TestAnyWarningAlertsOnce(t *testing.T) {
 
 func TestProblemThatGetsWorseAlertsAgain(t *testing.T) {
 	w := watcher{t: t, now: start}
-	trouble := cluster.Trouble{Node: "a", Kind: "x", Text: "x"}
+	trouble := problem.Trouble{Node: "a", Kind: "x", Text: "x"}
 	w.expect("warning", with(trouble), "problem/x/WARNING")
 	trouble.Critical = true
 	w.expect("critical", with(trouble), "problem/x/CRITICAL")
@@ -171,14 +173,14 @@ func TestProblemThatGetsWorseAlertsAgain(t *testing.T) {
 func TestWhichNodeAlertsForAPeer(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		trouble cluster.Trouble
+		trouble problem.Trouble
 		want    []string
 	}{
-		{"the peer sends its warning", cluster.Trouble{Kind: "x", Relayed: true}, nil},
-		{"the peer sends no alerts", cluster.Trouble{Kind: "x"}, []string{"problem/x/WARNING"}},
-		{"critical", cluster.Trouble{Kind: "x", Relayed: true, Critical: true}, []string{"problem/x/CRITICAL"}},
-		{"a full disk holds up the peer's mail", cluster.Trouble{Kind: "state_unwritable", Relayed: true}, []string{"problem/state_unwritable/WARNING"}},
-		{"the core alerts", cluster.Trouble{Kind: cluster.KindDrift}, nil},
+		{"the peer sends its warning", problem.Trouble{Kind: "x", Relayed: true}, nil},
+		{"the peer sends no alerts", problem.Trouble{Kind: "x"}, []string{"problem/x/WARNING"}},
+		{"critical", problem.Trouble{Kind: "x", Relayed: true, Critical: true}, []string{"problem/x/CRITICAL"}},
+		{"a full disk holds up the peer's mail", problem.Trouble{Kind: "state_unwritable", Relayed: true}, []string{"problem/state_unwritable/WARNING"}},
+		{"the core alerts", problem.Trouble{Kind: model.KindDrift}, nil},
 	} {
 		c.trouble.Node, c.trouble.Text = "b", "text"
 		w := watcher{t: t, now: start}
@@ -188,7 +190,7 @@ func TestWhichNodeAlertsForAPeer(t *testing.T) {
 
 func TestDeathOfANodeResolvesNothing(t *testing.T) {
 	w := watcher{t: t, now: start}
-	w.expect("b hangs", with(cluster.Trouble{Node: "b", Kind: "x", Text: "x", Critical: true}), "problem/x/CRITICAL")
+	w.expect("b hangs", with(problem.Trouble{Node: "b", Kind: "x", Text: "x", Critical: true}), "problem/x/CRITICAL")
 	dead := healthy()
 	dead.Nodes[1].Status = "dead"
 	w.expect("b is dead", dead)
@@ -200,31 +202,31 @@ func TestMirrorRecoversAfterItsResync(t *testing.T) {
 		v := healthy()
 		v.Mirrors[0].Connection = connection
 		for _, kind := range kinds {
-			v.Troubles = append(v.Troubles, cluster.Trouble{Node: "a", Kind: kind, Subject: "r0", Text: kind, Critical: kind == cluster.KindMirrorSuspended})
+			v.Troubles = append(v.Troubles, problem.Trouble{Node: "a", Kind: kind, Subject: "r0", Text: kind, Critical: kind == model.KindMirrorSuspended})
 		}
 		return v
 	}
 	w := watcher{t: t, now: start}
-	w.expect("the peer is lost", mirror("WFConnection", cluster.KindMirrorDisconnected, cluster.KindMirrorSuspended),
+	w.expect("the peer is lost", mirror("WFConnection", model.KindMirrorDisconnected, model.KindMirrorSuspended),
 		"mirror_io_suspended/mirror_io_suspended/CRITICAL", "mirror_replication_lost/mirror_replication_lost/WARNING")
-	w.expect("it is fenced", mirror("WFConnection", cluster.KindMirrorDisconnected), "resolved/mirror_io_suspended/OK")
-	w.expect("resync", mirror("SyncSource", cluster.KindMirrorResync), "problem/mirror_resync/WARNING")
+	w.expect("it is fenced", mirror("WFConnection", model.KindMirrorDisconnected), "resolved/mirror_io_suspended/OK")
+	w.expect("resync", mirror("SyncSource", model.KindMirrorResync), "problem/mirror_resync/WARNING")
 	w.expect("in sync", healthy(), "mirror_recovered/mirror_recovered/OK")
 }
 
 func TestMirrorRecoversOnce(t *testing.T) {
 	w := watcher{t: t, now: start}
-	lost := cluster.Trouble{Node: "a", Kind: cluster.KindMirrorDisconnected, Subject: "r0", Text: "lost"}
-	w.hold(20, with(lost, cluster.Trouble{Node: "a", Kind: cluster.KindMirrorSuspended, Subject: "r0", Text: "suspended", Critical: true}))
+	lost := problem.Trouble{Node: "a", Kind: model.KindMirrorDisconnected, Subject: "r0", Text: "lost"}
+	w.hold(20, with(lost, problem.Trouble{Node: "a", Kind: model.KindMirrorSuspended, Subject: "r0", Text: "suspended", Critical: true}))
 	w.hold(2, with(lost))
 	w.expect("both problems have ended", healthy(), "mirror_recovered/mirror_recovered/OK")
 }
 
 func TestNothingIsResolvedWhileTheServiceFails(t *testing.T) {
 	w := watcher{t: t, now: start}
-	w.expect("slow", with(cluster.Trouble{Node: "a", Kind: kindGroupSlow, Subject: "db", Text: "slow"}), "problem/group_slow/WARNING")
+	w.expect("slow", with(problem.Trouble{Node: "a", Kind: kindGroupSlow, Subject: "db", Text: "slow"}), "problem/group_slow/WARNING")
 	failing := healthy()
-	failing.Groups[0].Check = cluster.CheckFailed
+	failing.Groups[0].Check = model.CheckFailed
 	w.expect("it has failed", failing)
 	w.expect("it works", healthy(), "resolved/group_slow/OK")
 }
@@ -232,6 +234,6 @@ func TestNothingIsResolvedWhileTheServiceFails(t *testing.T) {
 func TestThePeerAlertsForANodeThatCannot(t *testing.T) {
 	w := watcher{t: t, now: start}
 	w.expect("b cannot run its alert program",
-		with(cluster.Trouble{Node: "b", Kind: KindAlertsBroken, Text: "broken", Relayed: true}, cluster.Trouble{Node: "b", Kind: "x", Text: "x", Relayed: true}),
+		with(problem.Trouble{Node: "b", Kind: KindAlertsBroken, Text: "broken", Relayed: true}, problem.Trouble{Node: "b", Kind: "x", Text: "x", Relayed: true}),
 		"problem/alert_undeliverable/WARNING", "problem/x/WARNING")
 }

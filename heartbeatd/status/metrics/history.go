@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // History is what a single view does not tell: how long groups were away, and why they came here. It follows the views of
@@ -60,7 +61,7 @@ func (h *History) follow(c *course, v *cluster.View, g *cluster.GroupView) {
 		if v.Recovering(*g) {
 			c.began = cmp.Or(c.began, v.Now)
 			c.outage = v.Now.Sub(c.began)
-		} else if g.Check != cluster.CheckPending && g.Check != cluster.CheckRetrying {
+		} else if g.Check != model.CheckPending && g.Check != model.CheckRetrying {
 			c.began = time.Time{}
 		}
 		if c.owner != "" && c.owner != v.Node && g.Owner == v.Node {
@@ -72,7 +73,7 @@ func (h *History) follow(c *course, v *cluster.View, g *cluster.GroupView) {
 
 // cause is why a group came to this node.
 func cause(c *course, v *cluster.View, g *cluster.GroupView) string {
-	failed := func(k cluster.CheckView) bool {
+	failed := func(k model.CheckView) bool {
 		return k.Group == g.Key && k.Node == c.owner && (k.State == "moved" || k.State == "leaving")
 	}
 	switch {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // TestHistory: what serv-b sees of a group of serv-a that comes to it, and how long the group was away.
@@ -17,11 +19,11 @@ func TestHistory(t *testing.T) {
 	group := func(owner, state string) func(*cluster.View) {
 		return func(v *cluster.View) { v.Groups[0].Owner, v.Groups[0].State = owner, state }
 	}
-	check := func(result cluster.CheckResult) func(*cluster.View) {
+	check := func(result model.CheckResult) func(*cluster.View) {
 		return func(v *cluster.View) { v.Groups[0].Check, v.Troubles = result, nil }
 	}
 	recovers := func(v *cluster.View) {
-		v.Groups[0].Check, v.Troubles = cluster.CheckPending, []cluster.Trouble{{Kind: cluster.KindRecovering, Subject: "web"}}
+		v.Groups[0].Check, v.Troubles = model.CheckPending, []problem.Trouble{{Kind: model.KindRecovering, Subject: "web"}}
 	}
 	away, here := step{2 * time.Second, group("", "stopped")}, step{time.Second, group("serv-b", "running")}
 	for name, c := range map[string]struct {
@@ -37,14 +39,14 @@ func TestHistory(t *testing.T) {
 		"a node that was stopped": {steps: []step{
 			{time.Second, func(v *cluster.View) { v.Nodes[0].Left, v.Nodes[0].Status = true, "dead" }}, here}, want: "[{web standby 1}]", outage: time.Second},
 		"a service that failed": {steps: []step{away, {0, func(v *cluster.View) {
-			v.Checks = []cluster.CheckView{{Group: "web", Resource: "apache2", Node: "serv-a", State: "moved"}}
+			v.Checks = []model.CheckView{{Group: "web", Resource: "apache2", Node: "serv-a", State: "moved"}}
 		}}, here}, want: "[{web monitor 1}]", outage: time.Second},
 		"home again": {steps: []step{{0, func(v *cluster.View) { v.Groups[0].Home, v.AutoFailback = "serv-b", "on" }}, {0, group("serv-a", "running")},
 			away, here}, want: "[{web failback 1}]", outage: time.Second},
 		"twice":                  {steps: []step{away, here, {0, group("serv-a", "running")}, away, here}, want: "[{web standby 2}]", outage: time.Second},
 		"a restart in its place": {steps: []step{here, away, here}, want: "[{web standby 1}]", outage: time.Second},
-		"a recovery after the start": {steps: []step{away, {0, check(cluster.CheckPending)}, here, {time.Second, recovers}, {time.Minute, recovers},
-			{time.Second, check(cluster.CheckPassed)}, {time.Hour, check(cluster.CheckPassed)}}, want: "[{web standby 1}]", outage: 62 * time.Second},
+		"a recovery after the start": {steps: []step{away, {0, check(model.CheckPending)}, here, {time.Second, recovers}, {time.Minute, recovers},
+			{time.Second, check(model.CheckPassed)}, {time.Hour, check(model.CheckPassed)}}, want: "[{web standby 1}]", outage: 62 * time.Second},
 		"a recovery in place": {steps: []step{away, here, {time.Hour, recovers}, {time.Minute, recovers}}, want: "[{web standby 1}]", outage: time.Minute},
 		"it stays away":       {steps: []step{away, away}, want: "[]"},
 	} {

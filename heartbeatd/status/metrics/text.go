@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/internal/metrics"
 )
 
@@ -77,7 +78,7 @@ func (t text) nodes() {
 
 // lateSteps are those of the core in seconds.
 var lateSteps = func() (s []float64) {
-	for _, d := range cluster.LateSteps {
+	for _, d := range model.LateSteps {
 		s = append(s, d.Seconds())
 	}
 	return s
@@ -146,7 +147,7 @@ func (t text) resource(g cluster.GroupView, word, agent string) {
 	}
 	stuck := g.State == "stuck"
 	managed := !stuck && !slices.ContainsFunc(t.v.Nodes, func(n cluster.NodeView) bool { return n.Name == node && n.Maintenance != nil })
-	failed := stuck || g.State == "failed" || slices.ContainsFunc(t.v.Checks, func(c cluster.CheckView) bool {
+	failed := stuck || g.State == "failed" || slices.ContainsFunc(t.v.Checks, func(c model.CheckView) bool {
 		return c.Group == g.Key && c.Resource == word && c.Node == node && c.Failing()
 	})
 	for _, s := range []status{{"active", role != "stopped"}, {"orphaned", false}, {"blocked", stuck}, {"failed", failed}, {"failure_ignored", false}} {

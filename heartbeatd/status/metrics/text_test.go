@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/internal/metrics/metricstest"
 )
 
@@ -14,7 +15,7 @@ var now = time.Date(2026, 12, 18, 14, 55, 2, 0, time.UTC)
 // view is a pair of which serv-a runs both groups. Its apache2 has failed, and serv-b is not heard on eth1.
 func view() cluster.View {
 	links := func(second string) []cluster.LinkView {
-		late := cluster.Lateness{Counts: [9]uint64{100, 0, 2}, SumUS: 150000}
+		late := model.Lateness{Counts: [9]uint64{100, 0, 2}, SumUS: 150000}
 		return []cluster.LinkView{{Name: "eth0", Status: "up", Lost: 3, Late: late}, {Name: "eth1", Status: second}}
 	}
 	return cluster.View{
@@ -29,7 +30,7 @@ func view() cluster.View {
 			{Key: "mysql", Home: "serv-b", Owner: "serv-a", State: "stuck", Resources: []string{"mysql"}},
 			{Key: "named", Home: "serv-b", Owner: "serv-a", State: "failed"},
 		},
-		Checks: []cluster.CheckView{
+		Checks: []model.CheckView{
 			{Resource: "apache2", Group: "10.0.0.3", Node: "serv-a", State: "failed", FailCount: 3, Restarts: 2, LastMS: 31},
 			{Resource: "apache2", Group: "10.0.0.3", Node: "serv-a", State: "good", FailCount: 1, Restarts: 2, LastMS: 5}, // a second line of haext.cf
 			{Resource: "apache2", Group: "10.0.0.3", Node: "serv-b", State: "moved", FailCount: 3, Restarts: 2},
@@ -133,7 +134,7 @@ func TestFaultyLink(t *testing.T) {
 // TestMaintenance: what a node in maintenance runs is not managed.
 func TestMaintenance(t *testing.T) {
 	v := view()
-	v.Maintenance, v.Nodes[0].Maintenance = true, &cluster.Maintenance{Since: now}
+	v.Maintenance, v.Nodes[0].Maintenance = true, &model.Maintenance{Since: now}
 	m := metricstest.Parse(t, Text(v, agent), Table)
 	for name, labels := range map[string]string{
 		"ha_cluster_pacemaker_maintenance_mode_enabled": "",

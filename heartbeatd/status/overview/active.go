@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // ActiveParam, followed by a group, is the parameter of the client API whose value is an Activity.
@@ -41,7 +42,7 @@ const (
 // ActiveHere judges the node of the View.
 func ActiveHere(v cluster.View, group string) Activity {
 	has := func(kind string) bool {
-		return slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == kind && t.Subject == v.Node })
+		return slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == kind && t.Subject == v.Node })
 	}
 	i, err := FindGroup(v.Groups, group)
 	switch {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 func TestActiveHere(t *testing.T) {
@@ -21,8 +22,8 @@ func TestActiveHere(t *testing.T) {
 		{func(v *cluster.View) { v.Groups[0].AlsoOn = []string{"b"} }, Inactive},
 		{func(v *cluster.View) { v.Groups[0].Absent = []string{"db"} }, Inactive},
 		{func(v *cluster.View) { v.Groups[0].State = "stopping" }, Inactive},
-		{func(v *cluster.View) { v.Troubles = []cluster.Trouble{{Kind: "groups_paused", Subject: "a"}} }, Inactive},
-		{func(v *cluster.View) { v.Troubles = []cluster.Trouble{{Kind: "daemon_hung", Subject: "a"}} }, Undecided},
+		{func(v *cluster.View) { v.Troubles = []problem.Trouble{{Kind: "groups_paused", Subject: "a"}} }, Inactive},
+		{func(v *cluster.View) { v.Troubles = []problem.Trouble{{Kind: "daemon_hung", Subject: "a"}} }, Undecided},
 		{func(v *cluster.View) { v.Groups[0].Name = "shop" }, NoSuchGroup},
 	} {
 		v := cluster.View{Node: "a", Groups: []cluster.GroupView{{Name: "wiki", Key: "db", Resources: []string{"db"}, Owner: "a", State: "running"}}}

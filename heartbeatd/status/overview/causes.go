@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/internal/wording"
@@ -134,7 +135,7 @@ func (f *facts) recovers(p cluster.Problem) bool {
 // show puts a problem into words.
 func (f *facts) show(p cluster.Problem) Problem {
 	shown := Problem{Severity: p.Severity, Kind: p.Kind, Subject: p.Subject, Text: f.describe(p), Public: f.public(p), Runbook: problem.Of(p.Kind).Runbook}
-	if reason := f.group(p.Subject).Reason; reason != "" && oneOf(p.Kind, cluster.KindGroupFailed, cluster.KindStopFailed) {
+	if reason := f.group(p.Subject).Reason; reason != "" && oneOf(p.Kind, model.KindGroupFailed, model.KindStopFailed) {
 		shown.Text += ": " + reason
 	}
 	return shown
@@ -161,7 +162,7 @@ func (f *facts) describe(p cluster.Problem) string {
 	}
 	text := cmp.Or(p.Fact+p.Output, p.Text)
 	switch p.Kind {
-	case cluster.KindNodeDead:
+	case model.KindNodeDead:
 		if f.isDeaf(f.node(p.Subject)) {
 			return p.Subject + " is running and its packets arrive, but it does not receive those of " + f.Node
 		}
@@ -182,13 +183,13 @@ func (f *facts) describe(p cluster.Problem) string {
 		if g := f.group(p.Subject); g.NotStarted != nil {
 			return g.Label() + " is not started: " + cmp.Or(g.NotStarted.Fact, g.NotStarted.Text)
 		}
-	case cluster.KindMirrorDisconnected:
+	case model.KindMirrorDisconnected:
 		if m := f.mirror(p.Subject); m.Connection != "" && !m.Connected() {
 			return "mirror " + m.Name + " is not replicating (" + m.Connection + " on " + f.Node + ")"
 		}
-	case cluster.KindMirrorResync:
+	case model.KindMirrorResync:
 		return "mirror " + p.Subject + " has only one current copy until its resync ends"
-	case cluster.KindMirrorDiskFailed:
+	case model.KindMirrorDiskFailed:
 		if nodes := f.failedDisks(f.mirror(p.Subject)); len(nodes) > 0 && f.partner() != "" {
 			return "mirror " + p.Subject + " has lost its disk on " + strings.Join(nodes, " and ")
 		}

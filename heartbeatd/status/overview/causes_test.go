@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/overview/samples"
 )
@@ -35,7 +35,7 @@ func TestUnpluggedNodeDoesNotBlameItsPeer(t *testing.T) {
 	for fenced, want := range map[bool]string{false: "serv-b is cut off", true: "serv-a is dead"} {
 		v := samples.Blocked()
 		v.Nodes[0].Fenced = fenced
-		v.Troubles = append(v.Troubles, cluster.Trouble{Node: v.Node, Kind: "standby_no_carrier", Subject: "eth0", Text: "no carrier"})
+		v.Troubles = append(v.Troubles, problem.Trouble{Node: v.Node, Kind: "standby_no_carrier", Subject: "eth0", Text: "no carrier"})
 		s := Of(v)
 		if p := s.Problems[0]; !strings.Contains(p.Text, want) || !fenced && (strings.Contains(fmt.Sprint(p.Next), "--off") || s.Groups[0].State != stateUnknown) {
 			t.Errorf("fenced=%v: %+v and %+v", fenced, p, s.Groups[0])
@@ -68,7 +68,7 @@ func TestOnlyASoleLossyNodeIsLeft(t *testing.T) {
 		v.Groups[1].Owner = "serv-a"
 		v.Warn("link_lossy", "serv-b eth0", "the link loses packets")
 		for node := range strings.FieldsSeq(lossy) {
-			v.Troubles = append(v.Troubles, cluster.Trouble{Node: node, Kind: "node_lossy", Subject: node, Text: node + " loses packets"})
+			v.Troubles = append(v.Troubles, problem.Trouble{Node: node, Kind: "node_lossy", Subject: node, Text: node + " loses packets"})
 		}
 		if list := Of(v).Problems; len(list) != 1 || !strings.Contains(fmt.Sprint(list[0].Next[0]), want) {
 			t.Errorf("%s: got %+v, want one problem whose first step has %q", lossy, list, want)

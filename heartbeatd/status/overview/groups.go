@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/proof"
@@ -116,19 +117,19 @@ func notStarted(g cluster.GroupView) cluster.NotStartedView {
 func (f *facts) runningState(g cluster.GroupView) (state, note string) {
 	outage := first(f.problems, func(p cluster.Problem) bool { return p.Severity == health.Critical && f.interrupts(p, g) })
 	switch {
-	case outage.Kind == cluster.KindGroupTwice:
+	case outage.Kind == model.KindGroupTwice:
 		return stateTwice, ""
-	case oneOf(outage.Kind, cluster.KindMirrorSuspended, "groups_paused"):
+	case oneOf(outage.Kind, model.KindMirrorSuspended, "groups_paused"):
 		return stateSuspended, ""
 	case f.Recovering(g) && oneOf(outage.Kind, "", "group_slow"):
 		return stateRecovering, ""
-	case outage.Kind != "", g.Check == cluster.CheckFailed:
+	case outage.Kind != "", g.Check == model.CheckFailed:
 		return stateFailing, ""
 	case f.node(g.Owner).Status == "dead", f.has("heartbeat_late", g.Owner):
 		return stateUnknown, g.Owner + " is silent"
-	case g.Check == cluster.CheckPending, slices.ContainsFunc(f.problems, func(p cluster.Problem) bool { return p.Kind == "announce_pending" && f.announces(g, p) }):
+	case g.Check == model.CheckPending, slices.ContainsFunc(f.problems, func(p cluster.Problem) bool { return p.Kind == "announce_pending" && f.announces(g, p) }):
 		return stateStarting, ""
-	case g.Check == cluster.CheckRetrying:
+	case g.Check == model.CheckRetrying:
 		return stateUnknown, "its last check failed"
 	case f.has(proof.KindNotListening, g.Key), f.has(proof.KindNotAccepting, g.Key):
 		return stateUnreached, ""
@@ -138,13 +139,13 @@ func (f *facts) runningState(g cluster.GroupView) (state, note string) {
 		return stateUnknown, "its stop is not confirmed"
 	case g.Assumed:
 		return stateUp, "not confirmed"
-	case g.Check == cluster.CheckUnknown && f.node(g.Owner).Maintenance != nil:
+	case g.Check == model.CheckUnknown && f.node(g.Owner).Maintenance != nil:
 		return stateUnknown, "not checked in maintenance"
-	case g.Check == cluster.CheckUnknown:
+	case g.Check == model.CheckUnknown:
 		return stateUnknown, "its check has no result"
 	case g.Failback != nil:
 		return stateUp, "will fail back to " + g.Failback.To
-	case g.Check == cluster.CheckNone:
+	case g.Check == model.CheckNone:
 		return stateUp, "not monitored"
 	}
 	return stateUp, ""
@@ -153,7 +154,7 @@ func (f *facts) runningState(g cluster.GroupView) (state, note string) {
 // interrupts reports whether a critical problem keeps the clients of a running group from being served.
 func (f *facts) interrupts(p cluster.Problem, g cluster.GroupView) bool {
 	switch p.Kind {
-	case cluster.KindMirrorSuspended, cluster.KindMirrorNoData:
+	case model.KindMirrorSuspended, model.KindMirrorNoData:
 		return f.mirror(p.Subject).Group == g.Key
 	case "groups_paused":
 		return p.Subject == g.Owner

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
@@ -31,13 +32,13 @@ func (f *facts) isolated() bool { return slices.ContainsFunc(f.problems, f.isola
 
 func (f *facts) rank(p cluster.Problem) int {
 	if f.isolates(p) {
-		return problem.Of(cluster.KindNodeDead).Rank - 1
+		return problem.Of(model.KindNodeDead).Rank - 1
 	}
 	return problem.Of(p.Kind).Rank
 }
 
 func (f *facts) followsFromIsolation(p cluster.Problem) bool {
-	return f.isolates(p) || oneOf(p.Kind, cluster.KindNodeDead, "heartbeat_late", "node_starting", cluster.KindPingDead, "witness_unreachable")
+	return f.isolates(p) || oneOf(p.Kind, model.KindNodeDead, "heartbeat_late", "node_starting", model.KindPingDead, "witness_unreachable")
 }
 
 func (f *facts) nextWhenIsolated() []Step {

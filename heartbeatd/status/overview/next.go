@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/status/health"
@@ -51,7 +52,7 @@ func (f *facts) remedy(p cluster.Problem) string {
 // stepsOf fills in the steps of a kind's row for p.
 func (f *facts) stepsOf(kind string, p cluster.Problem) (steps []Step) {
 	group := cmp.Or(f.group(p.Subject).Label(), f.group(f.mirror(p.Subject).Group).Label(), p.Subject)
-	resource := cluster.MirrorView{Name: p.Subject}.Resource()
+	resource := model.MirrorView{Name: p.Subject}.Resource()
 	names := []string{"{node}", p.Node, "{subject}", p.Subject, "{group}", group, "{resource}", resource, "{remedy}", f.remedy(p)}
 	quoted := slices.Clone(names)
 	for i := 1; i < len(quoted); i += 2 {
@@ -87,25 +88,25 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 		return f.nextWhenIsolated()
 	}
 	usual := f.stepsOf(p.Kind, p)
-	if m := f.mirror(p.Subject); m.Name != "" && m.Group == "" && oneOf(p.Kind, cluster.KindMirrorSplitBrain, cluster.KindMirrorDiskFailed) {
+	if m := f.mirror(p.Subject); m.Name != "" && m.Group == "" && oneOf(p.Kind, model.KindMirrorSplitBrain, model.KindMirrorDiskFailed) {
 		return []Step{usual[0], {Text: "No group names this mirror, so repair it with drbdadm, as compat/recovery.md in the manual shows"}}
 	}
 	switch p.Kind {
-	case cluster.KindNodeDead:
+	case model.KindNodeDead:
 		if f.isDeaf(f.node(p.Subject)) {
 			return f.nextWhenDeaf(p.Subject)
 		}
 		return f.nextAfterLoss(f.node(p.Subject), effects, usual)
-	case cluster.KindMirrorDiskFailed:
+	case model.KindMirrorDiskFailed:
 		return f.nextForDisk(f.mirror(p.Subject), usual)
-	case cluster.KindMirrorDisconnected:
+	case model.KindMirrorDisconnected:
 		return f.nextForConnection(f.mirror(p.Subject), usual)
-	case cluster.KindMirrorDifferences:
+	case model.KindMirrorDifferences:
 		if m := f.mirror(p.Subject); m.Undecided > 0 {
 			return append([]Step{f.scrub(m)}, f.chooseCopy(m)...)
 		}
-	case cluster.KindMirrorSuspended:
-		if m := f.mirror(p.Subject); m.Suspended == cluster.SuspendedByUser {
+	case model.KindMirrorSuspended:
+		if m := f.mirror(p.Subject); m.Suspended == model.SuspendedByUser {
 			return []Step{{"To resume it, run on " + f.Node, "drbdadm resume-io " + word(m.Name), f.Node}}
 		}
 	case proof.KindNotListening:
@@ -168,7 +169,7 @@ func hasTrait(list []cluster.Problem, trait problem.Trait) bool {
 
 // nextAfterLoss puts the end of an outage before the repair of the lost node. The effects begin with the blockers.
 func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem, usual []Step) []Step {
-	unusable := first(f.Mirrors, func(m cluster.MirrorView) bool {
+	unusable := first(f.Mirrors, func(m model.MirrorView) bool {
 		return m.Group != "" && arbiter.NoCopy(m.Disk) && !m.Connected() && !f.group(m.Group).Disabled
 	})
 	switch {
@@ -186,10 +187,10 @@ func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem, usu
 		case problem.Of(e.Kind).Is(problem.Misjudged | problem.StaysOff): // The usual advice would be wrong.
 			return []Step{{Text: f.public(e)}}
 		case notStarted(f.group(e.Subject)).Reason == problem.ReasonMaintenance:
-			return f.stepsOf(cluster.KindMaintenance, cluster.Problem{Subject: f.Node})
+			return f.stepsOf(model.KindMaintenance, cluster.Problem{Subject: f.Node})
 		case remedy != "":
 			return []Step{{Text: remedy}}
-		case e.Kind == health.KindFencePending && !slices.ContainsFunc(f.Mirrors, cluster.MirrorView.Connected):
+		case e.Kind == health.KindFencePending && !slices.ContainsFunc(f.Mirrors, model.MirrorView.Connected):
 			return f.wait("The fencing of " + n.Name + " has not finished")
 		}
 	}
@@ -198,7 +199,7 @@ func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem, usu
 		return []Step{{"The failover is under way. To watch it", "hb mon", f.Node}}
 	case n.Left, n.Maintenance != nil && n.Maintenance.Left:
 		return []Step{{"If " + n.Name + " is on and not rebooting, run there", startCommand, n.Name}}
-	case n.Name == f.partner() && slices.ContainsFunc(f.Mirrors, cluster.MirrorView.Connected),
+	case n.Name == f.partner() && slices.ContainsFunc(f.Mirrors, model.MirrorView.Connected),
 		hasTrait(effects, problem.MayRun):
 		return []Step{{n.Name + " may be running. Check the network, and run there", "hb status", n.Name}}
 	}
@@ -233,7 +234,7 @@ func (f *facts) override(n cluster.NodeView) []Step {
 }
 
 // nextForDisk offers a replacement only while the other disk is good.
-func (f *facts) nextForDisk(m cluster.MirrorView, usual []Step) (steps []Step) {
+func (f *facts) nextForDisk(m model.MirrorView, usual []Step) (steps []Step) {
 	failed := slices.DeleteFunc(f.failedDisks(m), func(node string) bool { return node == UnnamedPeer })
 	for _, node := range failed {
 		steps = append(steps, Step{"If the disk of " + node + " works again, run there", "drbdadm attach " + word(m.Name), node})
@@ -246,11 +247,11 @@ func (f *facts) nextForDisk(m cluster.MirrorView, usual []Step) (steps []Step) {
 }
 
 // nextForConnection covers both ends, because DRBD cannot tell a peer that is StandAlone from a broken link.
-func (f *facts) nextForConnection(m cluster.MirrorView, usual []Step) []Step {
+func (f *facts) nextForConnection(m model.MirrorView, usual []Step) []Step {
 	resource, peer := word(m.Resource()), f.partner()
 	switch {
 	case m.Problem != "":
-		return f.stepsOf(cluster.KindMirrorUnknown, cluster.Problem{Subject: m.Name, Node: f.Node})
+		return f.stepsOf(model.KindMirrorUnknown, cluster.Problem{Subject: m.Name, Node: f.Node})
 	case m.Connection == "StandAlone":
 		return []Step{{"To connect the mirror again, run on " + f.Node, "drbdadm connect " + resource, f.Node}}
 	case m.Name == "", peer == "", m.Connected():
@@ -260,7 +261,7 @@ func (f *facts) nextForConnection(m cluster.MirrorView, usual []Step) []Step {
 		Step{"If it is down on " + peer + ", run there", "drbdadm up " + resource, peer})
 }
 
-func (f *facts) scrub(m cluster.MirrorView) Step {
+func (f *facts) scrub(m model.MirrorView) Step {
 	command := "drbdadm scrub " + word(m.Resource()) + " --wait"
 	if n := m.Scrub.OverLimit; n > 0 {
 		return Step{"This is too much for bit rot. Unless a node was reverted or a backing disk was written directly, let the checksums decide, which can be undone",
@@ -270,7 +271,7 @@ func (f *facts) scrub(m cluster.MirrorView) Step {
 }
 
 // chooseCopy returns the steps that overwrite the differing blocks of one node. drbdd refuses that on the active node.
-func (f *facts) chooseCopy(m cluster.MirrorView) []Step {
+func (f *facts) chooseCopy(m model.MirrorView) []Step {
 	steps := []Step{{Text: `Your own choice applies to all blocks that still differ, and loses the other copy of each, even if each disk has some good ones. The node that loses its copy must be the standby; see "The disks differ" in the runbook`}}
 	if g := f.group(m.Group); g.Owner != "" {
 		steps = append(steps, Step{"If the bad copy is on " + g.Owner + ", which is active, first run", "hb move " + word(g.Label()), f.Node})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/stopnote"
 	"example.org/classicha.git/internal/wording"
@@ -76,7 +77,7 @@ func Unknown(node string, now time.Time, cause Problem) Status {
 func FromPeer(v cluster.View, cause Problem) Status {
 	s := Of(v)
 	cause.Severity = health.Warning
-	if i := slices.IndexFunc(s.Problems, func(p Problem) bool { return p.Kind == cluster.KindNodeDead && p.Subject == cause.Subject }); i >= 0 {
+	if i := slices.IndexFunc(s.Problems, func(p Problem) bool { return p.Kind == model.KindNodeDead && p.Subject == cause.Subject }); i >= 0 {
 		cause.Severity, cause.Effects = s.Problems[i].Severity, s.Problems[i].Effects
 		s.Problems = slices.Delete(s.Problems, i, i+1)
 	}
@@ -147,8 +148,8 @@ func (f *facts) group(key string) cluster.GroupView {
 	return first(f.Groups, func(g cluster.GroupView) bool { return g.Key == key || mounts(g, key) })
 }
 
-func (f *facts) mirror(name string) cluster.MirrorView {
-	return first(f.Mirrors, func(m cluster.MirrorView) bool { return m.Name == name })
+func (f *facts) mirror(name string) model.MirrorView {
+	return first(f.Mirrors, func(m model.MirrorView) bool { return m.Name == name })
 }
 
 // peers returns the names of the other members.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/overview/samples"
@@ -23,7 +24,7 @@ func FuzzNoProblemIsLost(f *testing.F) {
 	f.Fuzz(func(t *testing.T, kind, subject, text string, critical bool) {
 		for name, sample := range samples.All {
 			v := sample()
-			v.Troubles = append(v.Troubles, cluster.Trouble{Node: "serv-a", Kind: kind, Subject: subject, Text: text, Critical: critical})
+			v.Troubles = append(v.Troubles, problem.Trouble{Node: "serv-a", Kind: kind, Subject: subject, Text: text, Critical: critical})
 			s, verdict, count := new(Journal).See(v), health.Of(v), 0
 			for _, p := range s.Problems {
 				if count += 1 + len(p.Effects); len(p.Next) == 0 {
@@ -48,7 +49,7 @@ func TestRunningNodeIsNeverDeclaredOff(t *testing.T) {
 
 func TestHungDaemonShowsNoGroupAsUp(t *testing.T) {
 	v := samples.Healthy()
-	v.Troubles = []cluster.Trouble{{Node: v.Node, Kind: "daemon_hung", Subject: v.Node, Text: "it hangs", Critical: true}}
+	v.Troubles = []problem.Trouble{{Node: v.Node, Kind: "daemon_hung", Subject: v.Node, Text: "it hangs", Critical: true}}
 	if s := Of(v); len(s.Groups) > 0 || s.Severity != health.Critical {
 		t.Errorf("got %+v", s)
 	}
@@ -91,12 +92,12 @@ func TestFailoverInProgressIsAnEffect(t *testing.T) {
 func TestPendingDecisionExplainsTheFailedBackupOfItsGroup(t *testing.T) {
 	v := samples.Healthy()
 	v.Mirrors[0].Undecided = 4
-	v.Troubles = []cluster.Trouble{
+	v.Troubles = []problem.Trouble{
 		{Node: v.Node, Kind: cluster.KindBackupFailed, Subject: "drbddisk::r0", Text: "one backup failed"},
 		{Node: v.Node, Kind: cluster.KindBackupFailed, Subject: "drbddisk::r1", Text: "another backup failed"},
-		{Node: v.Node, Kind: cluster.KindMirrorDifferences, Subject: "r0", Text: "decision pending"},
+		{Node: v.Node, Kind: model.KindMirrorDifferences, Subject: "r0", Text: "decision pending"},
 	}
-	if list := Of(v).Problems; len(list) != 2 || list[0].Kind != cluster.KindMirrorDifferences || list[1].Subject != "drbddisk::r1" {
+	if list := Of(v).Problems; len(list) != 2 || list[0].Kind != model.KindMirrorDifferences || list[1].Subject != "drbddisk::r1" {
 		t.Errorf("got %+v", list)
 	}
 }
@@ -105,7 +106,7 @@ func TestScrubIsOfferedBeforeACopyIsGivenUp(t *testing.T) {
 	for chunks, want := range map[uint64]string{0: "drbdadm scrub r0 --wait", 14: "drbdadm scrub r0 --wait --limit=14"} {
 		v := samples.Healthy()
 		v.Mirrors[0].Undecided, v.Mirrors[0].Scrub.OverLimit = 4, chunks
-		v.Troubles = []cluster.Trouble{{Node: v.Node, Kind: cluster.KindMirrorDifferences, Subject: "r0", Text: "decision pending"}}
+		v.Troubles = []problem.Trouble{{Node: v.Node, Kind: model.KindMirrorDifferences, Subject: "r0", Text: "decision pending"}}
 		if steps := Of(v).Problems[0].Next; steps[0].Command != want {
 			t.Errorf("got %+v, want %q first", steps, want)
 		}
@@ -123,7 +124,7 @@ func TestOverrideFollowsTheSafeWayAndNamesItsRisk(t *testing.T) {
 
 func TestPeerThatMustStayOffIsNotToBePoweredOn(t *testing.T) {
 	v := samples.DeadNode()
-	v.Troubles = append(v.Troubles, cluster.Trouble{Node: v.Node, Kind: "witness_not_informed", Subject: "serv-a", Text: "serv-a must stay off"})
+	v.Troubles = append(v.Troubles, problem.Trouble{Node: v.Node, Kind: "witness_not_informed", Subject: "serv-a", Text: "serv-a must stay off"})
 	if steps := Of(v).Problems[0].Next; len(steps) != 1 || steps[0].Text != "serv-a must stay off" {
 		t.Errorf("got %+v", steps)
 	}
@@ -162,7 +163,7 @@ func TestDiskWithoutACopyNeedsThePeer(t *testing.T) {
 func TestSwitchoverPrecedesTheChoiceOfACopy(t *testing.T) {
 	v := samples.Healthy()
 	v.Mirrors[0].Undecided = 4
-	v.Troubles = []cluster.Trouble{{Node: v.Node, Kind: cluster.KindMirrorDifferences, Subject: "r0", Text: "decision pending"}}
+	v.Troubles = []problem.Trouble{{Node: v.Node, Kind: model.KindMirrorDifferences, Subject: "r0", Text: "decision pending"}}
 	before, _, _ := strings.Cut(fmt.Sprint(Of(v).Problems[0].Next), "invalidate")
 	if !strings.Contains(before, "on serv-a, which is active, first run hb move postgresql") {
 		t.Errorf("got %s", before)
@@ -171,7 +172,7 @@ func TestSwitchoverPrecedesTheChoiceOfACopy(t *testing.T) {
 
 func TestSnapshotWarningNamesItsAcknowledgement(t *testing.T) {
 	v := samples.Healthy()
-	v.Troubles = []cluster.Trouble{{Node: "serv-a", Kind: cluster.KindSnapshotStore, Subject: "r0", Text: "2 were dropped (drbdadm snapshot-ack r0 clears this warning)"}}
+	v.Troubles = []problem.Trouble{{Node: "serv-a", Kind: model.KindSnapshotStore, Subject: "r0", Text: "2 were dropped (drbdadm snapshot-ack r0 clears this warning)"}}
 	if steps := Of(v).Problems[0].Next; steps[len(steps)-1].Command != "drbdadm snapshot-ack r0" {
 		t.Errorf("got %+v", steps)
 	}
@@ -180,14 +181,14 @@ func TestSnapshotWarningNamesItsAcknowledgement(t *testing.T) {
 func TestAPulledCableExplainsItsDeadLink(t *testing.T) {
 	v := samples.Healthy()
 	v.Nodes[0].Links[0].Status = "dead"
-	v.Troubles = []cluster.Trouble{{Node: "serv-a", Kind: "standby_no_carrier", Subject: "eth0", Text: "interface eth0 of serv-a is down"}}
+	v.Troubles = []problem.Trouble{{Node: "serv-a", Kind: "standby_no_carrier", Subject: "eth0", Text: "interface eth0 of serv-a is down"}}
 	if s := Of(v); len(s.Problems) != 1 || s.Problems[0].Kind != "standby_no_carrier" || len(s.Problems[0].Effects) != 1 {
 		t.Errorf("got %+v", s.Problems)
 	}
 }
 
 func TestHeadlineNamesAServiceThatAVerbHasLeftStopped(t *testing.T) {
-	v := cluster.View{Node: "a", Status: "active", Troubles: []cluster.Trouble{{Kind: "service_left_stopped", Subject: "notes", Critical: true, Text: "notes is down"}}}
+	v := cluster.View{Node: "a", Status: "active", Troubles: []problem.Trouble{{Kind: "service_left_stopped", Subject: "notes", Critical: true, Text: "notes is down"}}}
 	if got, want := Of(v).Headline, "notes is unavailable after an interrupted command"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -200,7 +201,7 @@ func TestWordsOfAProgramAreShownUnchanged(t *testing.T) {
 		whole := problem.Trouble{Node: "serv-a", Kind: kind, Subject: "drbddisk::r0", Text: parts.Text}
 		for want, trouble := range map[string]problem.Trouble{"it fails: " + output: parts, parts.Text: whole} {
 			v := samples.Healthy()
-			v.Troubles = []cluster.Trouble{cluster.Trouble(trouble)}
+			v.Troubles = []problem.Trouble{problem.Trouble(trouble)}
 			if got := Of(v).Problems[0].Text; got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}
@@ -211,7 +212,7 @@ func TestWordsOfAProgramAreShownUnchanged(t *testing.T) {
 func TestEachCommandHasItsNode(t *testing.T) {
 	for _, row := range problem.All() {
 		v := samples.Healthy()
-		v.Troubles = []cluster.Trouble{{Node: "serv-a", Kind: row.Kind, Subject: "serv-a", Text: "it fails"}}
+		v.Troubles = []problem.Trouble{{Node: "serv-a", Kind: row.Kind, Subject: "serv-a", Text: "it fails"}}
 		for _, step := range Of(v).Problems[0].Next {
 			if step.Command != "" && !oneOf(step.Node, "serv-a", "serv-b") || strings.Contains(step.Text+step.Command, "{") {
 				t.Errorf("%s: %+v", row.Kind, step)
@@ -223,7 +224,7 @@ func TestEachCommandHasItsNode(t *testing.T) {
 func TestMirrorIsRepairedOnThePeer(t *testing.T) {
 	lost := samples.Healthy()
 	lost.Mirrors[0].Connection = "WFConnection"
-	lost.Troubles = []cluster.Trouble{{Node: lost.Node, Kind: cluster.KindMirrorDisconnected, Subject: "r0", Text: "lost"}}
+	lost.Troubles = []problem.Trouble{{Node: lost.Node, Kind: model.KindMirrorDisconnected, Subject: "r0", Text: "lost"}}
 	for command, v := range map[string]cluster.View{"drbdadm connect r0": lost, "drbdadm attach r0": samples.All["failed-disk"]()} {
 		if steps := Of(v).Problems[0].Next; !slices.ContainsFunc(steps, func(s Step) bool { return s.Command == command && s.Node == "serv-a" }) {
 			t.Errorf("got %+v, want %s on serv-a", steps, command)
@@ -254,7 +255,7 @@ func TestNoSwitchoverIsAdvisedToAnUnfitNode(t *testing.T) {
 	for want, unfit := range map[string][]cluster.UnfitView{"hb move mariadb": nil, waitCommand: {{Node: "serv-a", Reason: "its disk is Outdated"}}} {
 		v := samples.Healthy()
 		v.Groups[1].Unfit = unfit
-		v.Troubles = []cluster.Trouble{{Node: v.Node, Kind: "carrier_lost", Subject: v.Groups[1].Key, Text: "no carrier"}}
+		v.Troubles = []problem.Trouble{{Node: v.Node, Kind: "carrier_lost", Subject: v.Groups[1].Key, Text: "no carrier"}}
 		if steps := Of(v).Problems[0].Next; steps[0].Command != want {
 			t.Errorf("got %+v, want %q", steps, want)
 		}

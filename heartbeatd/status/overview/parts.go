@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/status/health"
 )
 
@@ -79,7 +80,7 @@ func (f *facts) links(n cluster.NodeView) (list []Part) {
 	}
 	for _, l := range n.Links {
 		deafPeer := func(p cluster.Problem) bool {
-			return p.Kind == cluster.KindLinkDead && p.Node == n.Name && p.Subject == f.Node && slices.Contains(strings.Split(p.Output, ", "), l.Name)
+			return p.Kind == model.KindLinkDead && p.Node == n.Name && p.Subject == f.Node && slices.Contains(strings.Split(p.Output, ", "), l.Name)
 		}
 		either := func(kind string) bool { return f.has(kind, n.Name+" "+l.Name) || f.has(kind, f.Node+" "+l.Name) }
 		link := Part{l.Name, "up", health.Warning}
@@ -88,7 +89,7 @@ func (f *facts) links(n cluster.NodeView) (list []Part) {
 			link.State, link.Severity = "down", health.Critical
 		case slices.ContainsFunc(f.problems, deafPeer):
 			link.State = "one-way"
-		case l.Faulty, either(cluster.KindLinkFaulty):
+		case l.Faulty, either(model.KindLinkFaulty):
 			link.State = "faulty"
 		case either("link_lossy"):
 			link.State = "lossy"
@@ -178,7 +179,7 @@ func (f *facts) mirrors() []Mirror {
 	return list
 }
 
-func (f *facts) disks(m cluster.MirrorView) []Part {
+func (f *facts) disks(m model.MirrorView) []Part {
 	disk := func(node, state string) Part {
 		switch state {
 		case "UpToDate":
@@ -197,7 +198,7 @@ func (f *facts) disks(m cluster.MirrorView) []Part {
 }
 
 // failedDisks returns the nodes whose disk of the mirror has failed.
-func (f *facts) failedDisks(m cluster.MirrorView) (nodes []string) {
+func (f *facts) failedDisks(m model.MirrorView) (nodes []string) {
 	for _, d := range f.disks(m) {
 		if d.Severity == health.Critical {
 			nodes = append(nodes, d.Name)
@@ -206,11 +207,11 @@ func (f *facts) failedDisks(m cluster.MirrorView) (nodes []string) {
 	return nodes
 }
 
-func (f *facts) mirrorState(m cluster.MirrorView) (state, severity string) {
+func (f *facts) mirrorState(m model.MirrorView) (state, severity string) {
 	switch {
-	case m.SplitBrain, f.has(cluster.KindMirrorSplitBrain, m.Name):
+	case m.SplitBrain, f.has(model.KindMirrorSplitBrain, m.Name):
 		return "split brain", health.Critical
-	case f.has(cluster.KindMirrorSuspended, m.Name):
+	case f.has(model.KindMirrorSuspended, m.Name):
 		return "suspended", health.Critical
 	case m.Problem != "":
 		return "unknown", health.Warning
@@ -224,9 +225,9 @@ func (f *facts) mirrorState(m cluster.MirrorView) (state, severity string) {
 		return resyncPaused, health.Warning
 	case strings.Contains(m.Connection, "Sync"), strings.HasPrefix(m.Connection, "WFBitMap"):
 		return resyncRunning, health.Busy
-	case !m.Whole(), m.Undecided > 0, m.OutOfSync > 0, f.has(cluster.KindMirrorDifferences, m.Name):
+	case !m.Whole(), m.Undecided > 0, m.OutOfSync > 0, f.has(model.KindMirrorDifferences, m.Name):
 		return "out of sync", health.Warning
-	case f.has(cluster.KindUnreadableBlocks, m.Name), f.has(cluster.KindScrubChanged, m.Name):
+	case f.has(model.KindUnreadableBlocks, m.Name), f.has(model.KindScrubChanged, m.Name):
 		return "damaged", health.Warning
 	}
 	return "in sync", health.OK

@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/proof"
 )
@@ -223,7 +224,7 @@ func TestUnmirroredDataOutlastsAFailureOfItsService(t *testing.T) {
 	p := newPair(proof.Plan{Enabled: true}, 1)
 	p.data = writing(false, certain)
 	p.run(5)
-	p.data, p.check = proof.Data{Services: []proof.ServiceData{{Name: "wiki"}}}, cluster.CheckFailed
+	p.data, p.check = proof.Data{Services: []proof.ServiceData{{Name: "wiki"}}}, model.CheckFailed
 	p.run(60)
 	p.want(t, health.Warning, certain.Path)
 }

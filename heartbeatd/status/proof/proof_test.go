@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/overview"
 	"example.org/classicha.git/heartbeatd/status/proof"
@@ -21,7 +22,7 @@ type pair struct {
 	now                     time.Time
 	nodes                   [2]node
 	owner                   string
-	check                   cluster.CheckResult
+	check                   model.CheckResult
 	space, listeners, reach proof.Result
 	blocks                  map[string]bool // These nodes' firewalls block the port at their own address.
 	resets                  bool            // The standby's firewall answers like a closed port.
@@ -67,7 +68,7 @@ func newPair(plan proof.Plan, groups int) *pair {
 	for range groups {
 		plan.AddGroup([]catalog.Spec{catalog.DescribeWord("Filesystem::/dev/drbd0::/data/::ext4"), catalog.DescribeWord("192.0.2.10/24"), catalog.DescribeWord("postgresql")}, func(int) bool { return true })
 	}
-	p := &pair{now: time.Unix(1e9, 0), owner: "a", check: cluster.CheckPassed, probed: map[proof.Target]bool{},
+	p := &pair{now: time.Unix(1e9, 0), owner: "a", check: model.CheckPassed, probed: map[proof.Target]bool{},
 		space: space(gib, gib, 500), listeners: listening("0.0.0.0:5432", "[::]:5432", "127.0.0.1:9"), reach: proof.Reach{}}
 	p.nodes[0].Plan, p.nodes[1].Plan = plan, plan
 	return p
@@ -173,7 +174,7 @@ func TestEachFaultLeavesOKAndItsRepairReturnsThere(t *testing.T) {
 		{health.Warning, "95% of its inodes", func(p *pair) { p.space = space(gib, gib, 50) }},
 		{health.Critical, "remount,resuid=", func(p *pair) { p.space = space(gib, 0, 500) }},
 		{health.Critical, "no inodes left", func(p *pair) { p.space = space(gib, gib, 0) }},
-		{health.Critical, "hb disk grow db0", func(p *pair) { p.space, p.check = space(gib, 15<<20, 500), cluster.CheckRetrying }},
+		{health.Critical, "hb disk grow db0", func(p *pair) { p.space, p.check = space(gib, 15<<20, 500), model.CheckRetrying }},
 		{health.Critical, "fsfreeze --unfreeze /data", func(p *pair) { p.space = proof.Space{Outcome: proof.Frozen} }},
 		{health.Critical, "refuses writes", func(p *pair) { p.space = proof.Space{Outcome: proof.WriteFailed} }},
 		{health.Warning, "within 25 s", func(p *pair) { p.space = proof.Space{Outcome: proof.Slow} }},

@@ -7,6 +7,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -45,8 +47,8 @@ func (t *Tracker) Show(now time.Time, v *cluster.View) {
 }
 
 // checkStates has the state of the proof Service for each result of the monitors.
-var checkStates = map[cluster.CheckResult]string{
-	cluster.CheckNone: Off, cluster.CheckPassed: Passed, cluster.CheckRetrying: Failed, cluster.CheckFailed: Failed,
+var checkStates = map[model.CheckResult]string{
+	model.CheckNone: Off, model.CheckPassed: Passed, model.CheckRetrying: Failed, model.CheckFailed: Failed,
 }
 
 // judge combines the nodes' parts of one proof.
@@ -91,7 +93,7 @@ func (t *Tracker) judge(now time.Time, v *cluster.View, g, proof int) (mark, str
 }
 
 func hasTrouble(v *cluster.View, g cluster.GroupView, kinds ...string) bool {
-	return slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return slices.Contains(kinds, t.Kind) && t.Subject == g.Key })
+	return slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return slices.Contains(kinds, t.Kind) && t.Subject == g.Key })
 }
 
 func serviceMark(v *cluster.View, g cluster.GroupView, passedAt time.Time) mark {

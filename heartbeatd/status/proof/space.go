@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/catalog/services"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -85,7 +86,7 @@ func (s Space) judge(t *Tracker, p *Probe) finding {
 		p.damage = finding{}
 	}
 	lacks := s.lacks(fullBytes, 1)
-	if check := t.groups[p.Group].Check; check != cluster.CheckPassed && check != cluster.CheckNone {
+	if check := t.groups[p.Group].Check; check != model.CheckPassed && check != model.CheckNone {
 		lacks = s.lacks(tightBytes, tightInodes)
 	}
 	blocks, inodes := percent(s.Used, s.Available), percent(s.Inodes-s.FreeInodes, s.FreeInodes)
@@ -117,7 +118,7 @@ func (s Space) judge(t *Tracker, p *Probe) finding {
 func (p *Plan) excludesDamage(dir string) bool { return slices.Contains(p.Exclude, "fsck:"+dir) }
 
 // ShutDown returns the problem of an XFS that has shut down on this node. XFS records no errors, so the node keeps a note.
-func (t *Tracker) ShutDown(dir, note string) (trouble cluster.Trouble, shown bool) {
+func (t *Tracker) ShutDown(dir, note string) (trouble problem.Trouble, shown bool) {
 	f := finding{kind: KindDamaged, text: "the file system " + dir + " may be damaged and needs fsck: XFS has shut it down after an error",
 		remedy: "when xfs_repair has passed, remove " + note + " on " + t.node}
 	return f.trouble(dir), t.Enabled && !t.excludesDamage(dir)

@@ -9,6 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
@@ -148,7 +149,7 @@ func runs(g cluster.GroupView) bool { return g.State == "running" && g.Owner != 
 
 func (t *Tracker) targets(now time.Time, v *cluster.View, g int) (list []Target) {
 	group := v.Groups[g]
-	suspended := func(m cluster.MirrorView) bool { return m.Group == group.Key && m.Suspended != "" }
+	suspended := func(m model.MirrorView) bool { return m.Group == group.Key && m.Suspended != "" }
 	if !runs(group) || v.Maintenance || v.Shutdown || slices.ContainsFunc(v.Mirrors, suspended) {
 		return nil
 	}
@@ -168,7 +169,7 @@ func (t *Tracker) targets(now time.Time, v *cluster.View, g int) (list []Target)
 	for _, fs := range t.Groups[g].Mounts {
 		list = append(list, Target{Group: g, Dir: fs.Dir})
 	}
-	started := group.Check != cluster.CheckPending && group.Check != cluster.CheckFailed && len(group.Absent) == 0
+	started := group.Check != model.CheckPending && group.Check != model.CheckFailed && len(group.Absent) == 0
 	if started && t.Groups[g].hasClients() {
 		list = append(list, Target{Group: g})
 	}
@@ -297,7 +298,7 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 }
 
 // Troubles returns what this node's probes have found. A group has at most one problem of each kind.
-func (t *Tracker) Troubles() (list []cluster.Trouble) {
+func (t *Tracker) Troubles() (list []problem.Trouble) {
 	list = t.setupTroubles()
 	for g, probes := range t.probes {
 		var kinds []string
@@ -320,8 +321,8 @@ func (t *Tracker) Troubles() (list []cluster.Trouble) {
 }
 
 // trouble leaves an advisory problem its severity by the table alone: the core hurries the stops of a node with a critical one.
-func (f finding) trouble(subject string) cluster.Trouble {
+func (f finding) trouble(subject string) problem.Trouble {
 	row := problem.Of(f.kind)
 	t := problem.Trouble{Kind: f.kind, Subject: subject, Text: f.text, Critical: row.Severity == problem.Critical && !row.Is(problem.Advisory)}
-	return cluster.Trouble(t.Quote(": ", f.names).Advise(problem.AfterSemicolon, f.remedy))
+	return problem.Trouble(t.Quote(": ", f.names).Advise(problem.AfterSemicolon, f.remedy))
 }

@@ -57,7 +57,7 @@ type Machine interface {
 }
 
 // Troubles returns what a node reports. The node of the verb reports, or its peers while it is dead. n may be nil.
-func (n *Note) Troubles(v *cluster.View, m Machine) []cluster.Trouble {
+func (n *Note) Troubles(v *cluster.View, m Machine) []problem.Trouble {
 	if n == nil || !n.abandoned(v, m) {
 		return nil
 	}
@@ -75,7 +75,7 @@ func (n *Note) Troubles(v *cluster.View, m Machine) []cluster.Trouble {
 		remedy += fmt.Sprintf(", or go back with %q", n.GiveUp)
 	}
 	t := problem.Trouble{Kind: Kind, Subject: n.Name, Critical: true, Text: n.Name + " " + cause + " has not finished"}
-	return []cluster.Trouble{cluster.Trouble(t.Advise(problem.InBrackets, remedy))}
+	return []problem.Trouble{problem.Trouble(t.Advise(problem.InBrackets, remedy))}
 }
 
 func (n *Note) abandoned(v *cluster.View, m Machine) bool {
@@ -94,11 +94,11 @@ func (n *Note) down(v *cluster.View, m Machine, word string) bool {
 }
 
 // Watch follows the note over the rounds of a daemon.
-type Watch struct{ seen, reported []cluster.Trouble }
+type Watch struct{ seen, reported []problem.Trouble }
 
 // Next returns the report after a round. A finding must last for two rounds, because a service that starts at boot may take
 // a moment. A repetition of the verb does not end the report, because the service is still down and the attempt may fail.
-func (w *Watch) Next(n *Note, v *cluster.View, m Machine) (list []cluster.Trouble, changed bool) {
+func (w *Watch) Next(n *Note, v *cluster.View, m Machine) (list []problem.Trouble, changed bool) {
 	if w.reported != nil {
 		m = withoutVerb{m}
 	}

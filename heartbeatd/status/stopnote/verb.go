@@ -3,7 +3,6 @@ package stopnote
 import (
 	"encoding/json"
 
-	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 )
@@ -15,13 +14,13 @@ const (
 )
 
 // Interrupted returns what a node reports whose VerbFile has this content.
-func Interrupted(data []byte, m Machine) []cluster.Trouble {
+func Interrupted(data []byte, m Machine) []problem.Trouble {
 	var record struct{ Value struct{ Title, Node string } }
 	if json.Unmarshal(data, &record) != nil || record.Value.Title == "" || m.VerbRuns("") {
 		return nil
 	}
 	t := problem.Trouble{Kind: health.KindInterrupted, Subject: record.Value.Node, Text: "a command was interrupted on " + record.Value.Node}
-	return []cluster.Trouble{cluster.Trouble(t.Quote(": ", record.Value.Title))}
+	return []problem.Trouble{problem.Trouble(t.Quote(": ", record.Value.Title))}
 }
 
 // NamesVerb reports whether a VerbFile with this content belongs to a verb that runs or was interrupted.

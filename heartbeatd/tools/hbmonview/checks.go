@@ -4,12 +4,13 @@ import (
 	"fmt"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/internal/screen"
 	"example.org/classicha.git/internal/wording"
 )
 
 // checksOf are the monitored resources of a group that have something to say: not well, or with failures.
-func checksOf(v cluster.View, g cluster.GroupView) (out []cluster.CheckView) {
+func checksOf(v cluster.View, g cluster.GroupView) (out []model.CheckView) {
 	for _, c := range v.Checks {
 		if c.Group == g.Key && (c.State != "good" || c.FailCount > 0) {
 			out = append(out, c)
@@ -19,7 +20,7 @@ func checksOf(v cluster.View, g cluster.GroupView) (out []cluster.CheckView) {
 }
 
 // checkText is what follows the name of a resource: failed on serv-a, 3 failures: apache2 is stopped.
-func checkText(c cluster.CheckView) string {
+func checkText(c model.CheckView) string {
 	text := c.State
 	switch c.State {
 	case "moved":

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 func agents(word string) string {
@@ -26,8 +28,8 @@ func agents(word string) string {
 func mirrored() cluster.View {
 	v := healthy()
 	v.Program, v.Fencing = "0.1.0", true
-	v.Mirrors = []cluster.MirrorView{{Group: "130.66.201.3", Name: "web", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"}}
-	v.Checks = []cluster.CheckView{{Resource: "apache", Group: "130.66.201.3", Node: "serv-a", State: "good", Restarts: 2, RestartsLeft: 2, IntervalMS: 30000, LastMS: 31}}
+	v.Mirrors = []model.MirrorView{{Group: "130.66.201.3", Name: "web", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"}}
+	v.Checks = []model.CheckView{{Resource: "apache", Group: "130.66.201.3", Node: "serv-a", State: "good", Restarts: 2, RestartsLeft: 2, IntervalMS: 30000, LastMS: 31}}
 	return v
 }
 
@@ -39,9 +41,9 @@ func serviceFailed() cluster.View {
 	v.Nodes[1].Links[0].Status, v.Nodes[1].Links[1].Status = "dead", "dead"
 	v.Groups[1].Owner = "serv-a"
 	v.Mirrors[0].Connection, v.Mirrors[0].PeerDisk = "WFConnection", "DUnknown"
-	v.Checks[0] = cluster.CheckView{Resource: "apache", Group: "130.66.201.3", Node: "serv-a", State: "failed", FailCount: 3, Restarts: 2, IntervalMS: 30000,
+	v.Checks[0] = model.CheckView{Resource: "apache", Group: "130.66.201.3", Node: "serv-a", State: "failed", FailCount: 3, Restarts: 2, IntervalMS: 30000,
 		Failed: now.Add(-175 * time.Second), Reason: "apache2 is stopped"}
-	v.Troubles = []cluster.Trouble{{Node: "serv-a", Text: "apache failed on serv-a and has nowhere to go (serv-b is dead); tried again in 4 min", Critical: true}}
+	v.Troubles = []problem.Trouble{{Node: "serv-a", Text: "apache failed on serv-a and has nowhere to go (serv-b is dead); tried again in 4 min", Critical: true}}
 	return v
 }
 
@@ -61,7 +63,7 @@ func cutOff() cluster.View {
 func keepsOff() cluster.View {
 	v := serviceFailed()
 	v.Checks, v.Troubles = nil, nil
-	v.Maintenance, v.Nodes[0].Maintenance = true, &cluster.Maintenance{Since: now.Add(-3 * time.Hour), Reason: "new disks"}
+	v.Maintenance, v.Nodes[0].Maintenance = true, &model.Maintenance{Since: now.Add(-3 * time.Hour), Reason: "new disks"}
 	v.Groups[1].Owner, v.Groups[1].State = "", "stopped"
 	v.Warnings = []string{"serv-a is in maintenance (new disks): heartbeat manages no resources there until you run \"hb maint off\" on that node", "node serv-b is dead"}
 	return v
@@ -141,8 +143,8 @@ func TestClassicIsClean(t *testing.T) {
 // TestChecks: a monitored resource that is not well, or has failed lately, stands at its group.
 func TestChecks(t *testing.T) {
 	v := serviceFailed()
-	v.Checks = append(v.Checks, cluster.CheckView{Resource: "mysql-debian", Group: "mysql-debian", Node: "serv-a", State: "good"},
-		cluster.CheckView{Resource: "mysql-debian", Group: "mysql-debian", Node: "serv-b", State: "moved", FailCount: 1, Reason: "no answer in 20 s"})
+	v.Checks = append(v.Checks, model.CheckView{Resource: "mysql-debian", Group: "mysql-debian", Node: "serv-a", State: "good"},
+		model.CheckView{Resource: "mysql-debian", Group: "mysql-debian", Node: "serv-b", State: "moved", FailCount: 1, Reason: "no answer in 20 s"})
 	table := ""
 	for _, l := range Render(v, Options{Width: 120}) {
 		table += l.Encode(0, false) + "\n"

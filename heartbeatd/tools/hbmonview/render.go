@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/internal/screen"
 	"example.org/classicha.git/internal/wording"
@@ -299,7 +300,7 @@ func groups(v cluster.View, o Options) []screen.Line {
 		if b, ok := v.BackupOf(g); ok {
 			out = append(out, flow(screen.Text("    backup: ", screen.Plain), 9, words(b.Describe(v.Now)), 1, o.Width)...)
 		}
-		if g.Check == cluster.CheckNone && !g.Assumed {
+		if g.Check == model.CheckNone && !g.Assumed {
 			out = append(out, flow(screen.Text("    ", screen.Plain), 4, words("not monitored: a failure of this group would go unnoticed"), 1, o.Width)...)
 		}
 		if g.Assumed && !slices.Contains(silent, g.Owner) {

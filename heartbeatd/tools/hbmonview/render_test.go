@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/internal/screen"
 )
 
@@ -45,8 +47,8 @@ func afterFailure() cluster.View {
 	v.Nodes[1].Status, v.Nodes[1].LastMS, v.Nodes[1].Holds = "dead", 185000, "none"
 	v.Nodes[1].Links[0].Status, v.Nodes[1].Links[1].Status = "dead", "dead"
 	v.Groups[1].Owner, v.Groups[1].State, v.Groups[1].Reason = "serv-a", "failed", "/etc/ha.d/resource.d/mysql-debian start ended with exit code 1 after 30 s"
-	v.Warn(cluster.KindNodeDead, "serv-b", "node serv-b is dead")
-	v.Warn(cluster.KindGroupFailed, "mysql-debian", "group mysql-debian could not be started here")
+	v.Warn(model.KindNodeDead, "serv-b", "node serv-b is dead")
+	v.Warn(model.KindGroupFailed, "mysql-debian", "group mysql-debian could not be started here")
 	return v
 }
 
@@ -58,8 +60,8 @@ func transition() cluster.View {
 	v.Nodes[1].Links[1].Status = "dead"
 	v.Nodes[2].Status = "dead"
 	v.Nodes[1].LastMS = 6200
-	v.Warn(cluster.KindLinkDead, "serv-b", "no heartbeats are received from node serv-b on /dev/ttyS0")
-	v.Warn(cluster.KindPingDead, "130.66.201.254", "ping node 130.66.201.254 does not answer")
+	v.Warn(model.KindLinkDead, "serv-b", "no heartbeats are received from node serv-b on /dev/ttyS0")
+	v.Warn(model.KindPingDead, "130.66.201.254", "ping node 130.66.201.254 does not answer")
 	return v
 }
 
@@ -77,11 +79,11 @@ func troubled() cluster.View {
 	v := healthy()
 	v.Program = "0.1.0"
 	v.Groups[1].Assumed = true
-	v.Mirrors = []cluster.MirrorView{
+	v.Mirrors = []model.MirrorView{
 		{Group: "130.66.201.3", Name: "web", Connection: "SyncSource", Disk: "UpToDate", PeerDisk: "Inconsistent", Percent: 34.5},
 		{Group: "130.66.201.3", Name: "mail", Problem: "drbdd does not answer"},
 	}
-	v.Troubles = []cluster.Trouble{{Node: "serv-a", Text: "address 130.66.201.3 of group 130.66.201.3 is gone from serv-a: the interface is down", Critical: true}}
+	v.Troubles = []problem.Trouble{{Node: "serv-a", Text: "address 130.66.201.3 of group 130.66.201.3 is gone from serv-a: the interface is down", Critical: true}}
 	v.Warnings = []string{v.Troubles[0].Text}
 	return v
 }
@@ -149,7 +151,7 @@ func TestSummaries(t *testing.T) {
 	v.Groups[0].State = "stuck"
 	check("stuck", Critical, "group 130.66.201.3 cannot be stopped on serv-a; 2 of 2 nodes active, 1 of 2 groups running")
 	v = healthy()
-	v.Troubles = []cluster.Trouble{{Text: "group a has left serv-a"}, {Text: "apache2 has failed on serv-b", Critical: true}}
+	v.Troubles = []problem.Trouble{{Text: "group a has left serv-a"}, {Text: "apache2 has failed on serv-b", Critical: true}}
 	check("the worst first", Critical, "apache2 has failed on serv-b; group a has left serv-a; 2 of 2 nodes active, 2 of 2 groups running")
 	v = healthy()
 	v.Nodes[1].Links[0].Status = "dead"

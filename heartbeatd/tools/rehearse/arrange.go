@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/status/timeline"
 )
 
@@ -50,7 +51,7 @@ func (w *World) Arrange(s *timeline.Scene) {
 
 // groupOf returns the index of a recorded group, or -1.
 func (w *World) groupOf(p timeline.Placed) int {
-	return slices.IndexFunc(w.s.Config.Groups, func(g cluster.Group) bool { return g.Key == w.s.Config.Secrets.Resolve(p.Key) && g.Home == p.Home })
+	return slices.IndexFunc(w.s.Config.Groups, func(g model.Group) bool { return g.Key == w.s.Config.Secrets.Resolve(p.Key) && g.Home == p.Home })
 }
 
 // wrongOwner is the machine that has the group instead of the recorded one, or nil.
@@ -72,9 +73,9 @@ func (w *World) move(p timeline.Placed) {
 		if m == nil {
 			return
 		}
-		class := cluster.HoldForeign
+		class := model.HoldForeign
 		if m.name == p.Home {
-			class = cluster.HoldLocal
+			class = model.HoldLocal
 		}
 		if w.s.Config.PerGroup {
 			m.event(cluster.MoveGroup{Group: w.groupOf(p)})

@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file simulates the cable of one interface of one node: it carries virtual IPs, heartbeats, or both.
@@ -24,7 +25,7 @@ func (s Setting) specOf(group, index int, word string) catalog.Spec {
 }
 
 // virtualIPs lists those of all groups. The interface is empty where it is unknown.
-func (s Setting) virtualIPs() (list []cluster.LostCarrier) {
+func (s Setting) virtualIPs() (list []model.LostCarrier) {
 	for g, group := range s.Config.Groups {
 		for r, word := range group.Resources {
 			v := s.specOf(g, r, word).VIP
@@ -34,7 +35,7 @@ func (s Setting) virtualIPs() (list []cluster.LostCarrier) {
 			if v.Interface == "" && s.InterfaceOf != nil {
 				v.Interface = s.InterfaceOf(v.IP)
 			}
-			list = append(list, cluster.LostCarrier{Group: g, Resource: r, Address: v.IP.String(), Interface: v.Interface})
+			list = append(list, model.LostCarrier{Group: g, Resource: r, Address: v.IP.String(), Interface: v.Interface})
 		}
 	}
 	return list
@@ -46,7 +47,7 @@ func (w *World) isLink(name string) bool {
 }
 
 func (w *World) carriesVIP(iface string) bool {
-	return slices.ContainsFunc(w.vips, func(v cluster.LostCarrier) bool { return v.Interface == iface })
+	return slices.ContainsFunc(w.vips, func(v model.LostCarrier) bool { return v.Interface == iface })
 }
 
 // onActiveNode completes the cut of an interface that carries a virtual IP: unless the operator names a node, it is the
@@ -120,7 +121,7 @@ func (w *World) applyCuts() {
 	}
 	for _, m := range w.nodes {
 		was := m.unplugged
-		m.unplugged = slices.DeleteFunc(slices.Clone(w.vips), func(v cluster.LostCarrier) bool { return m.hasCarrier(v.Interface) })
+		m.unplugged = slices.DeleteFunc(slices.Clone(w.vips), func(v model.LostCarrier) bool { return m.hasCarrier(v.Interface) })
 		if slices.Equal(was, m.unplugged) {
 			continue
 		}
@@ -137,7 +138,7 @@ func (w *World) applyCuts() {
 func (w *World) warnOfCut(e Event) {
 	ipfail := w.s.Config.Ipfail && len(w.s.Config.Ping) > 0
 	for _, v := range w.vips {
-		monitored := slices.ContainsFunc(w.s.Config.Monitors, func(m cluster.Monitor) bool { return m.Group == v.Group && m.Resource == v.Resource })
+		monitored := slices.ContainsFunc(w.s.Config.Monitors, func(m model.Monitor) bool { return m.Group == v.Group && m.Resource == v.Resource })
 		switch {
 		case v.Interface == "" && w.s.InterfaceOf != nil && !strings.HasPrefix(e.subject, "all ") && !strings.HasPrefix(e.subject, "/"):
 			w.tell(nil, true, "not simulated: clients lose %s if it is on %s; name its interface in haresources", v.Address, e.subject)
@@ -149,5 +150,5 @@ func (w *World) warnOfCut(e Event) {
 
 // unreachable reports whether clients cannot reach a virtual IP of a group on this machine.
 func (m *machine) unreachable(g int) bool {
-	return slices.ContainsFunc(m.unplugged, func(v cluster.LostCarrier) bool { return v.Group == g })
+	return slices.ContainsFunc(m.unplugged, func(v model.LostCarrier) bool { return v.Group == g })
 }

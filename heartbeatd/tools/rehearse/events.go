@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -14,9 +15,9 @@ import (
 type Event struct {
 	subject string // node, link or resource; empty: all links, the witness, or time
 	verb    string
-	node    int           // of a node, or "on NODE"; -1: none
-	at      place         // of a resource
-	class   cluster.Class // standby
+	node    int         // of a node, or "on NODE"; -1: none
+	at      place       // of a resource
+	class   model.Class // standby
 	wait    time.Duration
 }
 
@@ -89,9 +90,9 @@ func (w *World) parseOne(words []string) (e Event, rest []string, err error) {
 	words = words[2:]
 	switch {
 	case w.nodeOf(e.subject) >= 0:
-		e.node, e.class = w.nodeOf(e.subject), cluster.HoldAll
+		e.node, e.class = w.nodeOf(e.subject), model.HoldAll
 		if e.verb == "standby" && len(words) > 0 {
-			if c, ok := cluster.ParseClass(words[0]); ok && !beginsWithAll(words) {
+			if c, ok := model.ParseClass(words[0]); ok && !beginsWithAll(words) {
 				e.class, words = c, words[1:]
 			}
 		}
@@ -298,7 +299,7 @@ func (w *World) serviceEvent(e Event) {
 	w.tell(nil, false, "%s fails on %s and keeps failing there", e.subject, node)
 	w.broken[p] = true
 	w.changed(p.group)
-	if w.nodes[p.node].has[p.group] > p.resource && !slices.ContainsFunc(w.s.Config.Monitors, func(m cluster.Monitor) bool { return m.Group == p.group && m.Resource == p.resource }) {
+	if w.nodes[p.node].has[p.group] > p.resource && !slices.ContainsFunc(w.s.Config.Monitors, func(m model.Monitor) bool { return m.Group == p.group && m.Resource == p.resource }) {
 		w.tell(nil, true, "the failure is not detected: haext.cf has no monitor for this resource; add \"monitor all\"")
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
@@ -19,9 +19,9 @@ func failover(tb testing.TB, n int, script time.Duration) *World {
 	s.Config.Groups = nil
 	for i := range n {
 		key := fmt.Sprintf("Svc::%d", i)
-		s.Config.Groups = append(s.Config.Groups, cluster.Group{Home: "serv-a", Key: key, Resources: []string{key, "Web::" + key}})
+		s.Config.Groups = append(s.Config.Groups, model.Group{Home: "serv-a", Key: key, Resources: []string{key, "Web::" + key}})
 		rule := monitor.Rule{Interval: 10 * time.Second, Timeout: 20 * time.Second, Fall: 3, Within: time.Hour}
-		s.Config.Monitors = append(s.Config.Monitors, cluster.Monitor{Group: i, Resource: 1, Rule: rule})
+		s.Config.Monitors = append(s.Config.Monitors, model.Monitor{Group: i, Resource: 1, Rule: rule})
 	}
 	w := New(s)
 	events, err := w.Parse([]string{"serv-a", "dies"})

@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/internal/sim"
 )
@@ -29,23 +30,23 @@ type machine struct {
 
 	cancelledIn int // Promotions fail while run has this value.
 
-	unplugged []cluster.LostCarrier // virtual IPs whose interface has no carrier here
-	isolated  bool                  // All its cables are pulled.
+	unplugged []model.LostCarrier // virtual IPs whose interface has no carrier here
+	isolated  bool                // All its cables are pulled.
 	supply    supply
 	watchdog  *sim.Event
 	overdue   []func() // These came due while the machine hung.
 	paused    []int    // groups
 	replicas  []*replica
-	reported  []cluster.MirrorView
+	reported  []model.MirrorView
 	aborts    map[string]int // It counts the aborted fence operations against each node.
 
 	known    map[string]uint64 // what the daemon keeps on the disk
-	left     []cluster.LeftRunning
-	promises map[string]cluster.Promise
-	copies   cluster.CopyRecords
+	left     []model.LeftRunning
+	promises map[string]model.Promise
+	copies   model.CopyRecords
 	counter  uint64
 	mind     quorum.Mind
-	lines    *cluster.Quorum
+	lines    *model.Quorum
 	asker    quorum.Asker
 }
 
@@ -65,10 +66,10 @@ func (m *machine) serves(g int) bool {
 // boot starts the machine and heartbeat on it.
 func (m *machine) boot() {
 	m.on, m.hangs, m.supply = true, false, intact
-	m.start(cluster.Saved{})
+	m.start(model.Saved{})
 }
 
-func (m *machine) start(saved cluster.Saved) {
+func (m *machine) start(saved model.Saved) {
 	m.run++
 	c := m.w.s.Config
 	c.Node, c.Generation, c.Known, c.Left = m.name, uint64(100+m.run), map[string]uint64{}, m.left

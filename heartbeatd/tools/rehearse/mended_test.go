@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/tests/kit/seeds"
 )
@@ -21,7 +21,7 @@ func TestWhenAllIsMended(t *testing.T) {
 	if os.Getenv("HB_ALL") == "" {
 		events = events[:seeds.Size("HB", 2, 5)]
 	}
-	for _, failback := range []cluster.Failback{cluster.FailbackOff, cluster.FailbackOn} {
+	for _, failback := range []model.Failback{model.FailbackOff, model.FailbackOn} {
 		for _, first := range events {
 			for _, second := range events {
 				for _, apart := range []string{"", "wait 2s"} {
@@ -30,8 +30,8 @@ func TestWhenAllIsMended(t *testing.T) {
 					}
 					s := pairSetting()
 					s.Config.AutoFailback = failback
-					s.Config.Groups = append(s.Config.Groups, cluster.Group{Home: "serv-b", Key: "10.0.0.2", Resources: []string{"10.0.0.2"}})
-					s.Config.Quorum = cluster.Quorum{Policy: quorum.Stop, Time: 10 * time.Second, Witness: "gw:694"}
+					s.Config.Groups = append(s.Config.Groups, model.Group{Home: "serv-b", Key: "10.0.0.2", Resources: []string{"10.0.0.2"}})
+					s.Config.Quorum = model.Quorum{Policy: quorum.Stop, Time: 10 * time.Second, Witness: "gw:694"}
 					s.Watchdog = 6 * time.Second
 					story := []string{first, apart, second, "all links mended", "witness returns", "serv-a wakes", "serv-b wakes", "serv-a boots", "serv-b boots"}
 					w := New(s)

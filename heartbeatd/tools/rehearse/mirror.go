@@ -7,6 +7,7 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -129,7 +130,7 @@ func (r *replica) fencePeer() {
 	nodes := m.core.View().Nodes
 	n := nodes[slices.IndexFunc(nodes, func(n cluster.NodeView) bool { return n.Name == p.m.name })]
 	verdict := arbiter.Mirror{
-		Dead: n.Status == cluster.StatusDead.String(), Left: n.Left, Fenced: n.Reset, FenceDevice: m.w.s.Config.Fencing,
+		Dead: n.Status == model.StatusDead.String(), Left: n.Left, Fenced: n.Reset, FenceDevice: m.w.s.Config.Fencing,
 		Right: n.Without, Promotes: !r.primary, Local: m.core.MirrorEvidence(r.conf.Name),
 	}.Decide().Verdict
 	switch {
@@ -190,14 +191,14 @@ func (m *machine) writesWait(group int) bool {
 	return slices.ContainsFunc(m.replicas, func(r *replica) bool { return r.group == group && r.waits })
 }
 
-func (m *machine) mirrors() (list []cluster.MirrorView) {
+func (m *machine) mirrors() (list []model.MirrorView) {
 	for _, r := range m.replicas {
-		v := cluster.MirrorView{Group: m.w.s.Config.Groups[r.group].Key, Name: r.conf.Name, Connection: "WFConnection", Disk: r.disk, PeerDisk: r.peerDisk, Primary: r.primary}
+		v := model.MirrorView{Group: m.w.s.Config.Groups[r.group].Key, Name: r.conf.Name, Connection: "WFConnection", Disk: r.disk, PeerDisk: r.peerDisk, Primary: r.primary}
 		if r.connected() {
 			v.Connection = "Connected"
 		}
 		if r.suspended() {
-			v.Suspended = cluster.SuspendedFencing
+			v.Suspended = model.SuspendedFencing
 		}
 		list = append(list, v)
 	}

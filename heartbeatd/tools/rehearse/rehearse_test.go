@@ -5,16 +5,16 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
 func pairSetting() Setting {
-	return Setting{Config: cluster.Config{
+	return Setting{Config: model.Config{
 		Nodes: []string{"serv-a", "serv-b"}, Links: []string{"eth0", "/dev/ttyS0"}, Keepalive: time.Second, Deadtime: 5 * time.Second, Warntime: 2 * time.Second,
-		Initdead: 10 * time.Second, Deadping: 5 * time.Second, MaxRexmitDelay: 250 * time.Millisecond, HopFudge: 1, AutoFailback: cluster.FailbackOff,
+		Initdead: 10 * time.Second, Deadping: 5 * time.Second, MaxRexmitDelay: 250 * time.Millisecond, HopFudge: 1, AutoFailback: model.FailbackOff,
 		Keys:   &message.Keys{Current: 1, ByNum: map[int]message.Key{1: {Method: message.CRC}}},
-		Groups: []cluster.Group{{Home: "serv-a", Key: "10.0.0.1", Resources: []string{"10.0.0.1", "web"}}},
+		Groups: []model.Group{{Home: "serv-a", Key: "10.0.0.1", Resources: []string{"10.0.0.1", "web"}}},
 	}}
 }
 

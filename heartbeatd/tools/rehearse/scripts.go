@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // promoteTimeout is how long the start of a mirror tries to promote it.
@@ -22,22 +23,22 @@ func (m *machine) scripts(a cluster.Run) {
 			return
 		}
 		g := groups[0]
-		done := func(state cluster.GroupState) {
-			if state == cluster.GroupFailed {
+		done := func(state model.GroupState) {
+			if state == model.GroupFailed {
 				result.Failed, result.Reason = append(result.Failed, g), "DRBD refuses the promotion"
 			}
-			if a.Kind != cluster.Restart {
+			if a.Kind != model.Restart {
 				m.event(cluster.GroupChanged{Group: g, State: state})
 			}
 			m.later(0, func() { next(groups[1:]) })
 		}
 		switch a.Kind {
-		case cluster.Acquire:
-			m.event(cluster.GroupChanged{Group: g, State: cluster.GroupStarting})
+		case model.Acquire:
+			m.event(cluster.GroupChanged{Group: g, State: model.GroupStarting})
 			m.startGroup(g, done)
-		case cluster.Release:
-			m.stopGroup(g, 0, func() { done(cluster.GroupStopped) })
-		case cluster.Restart:
+		case model.Release:
+			m.stopGroup(g, 0, func() { done(model.GroupStopped) })
+		case model.Restart:
 			m.stopGroup(g, a.From, func() { m.startGroup(g, done) })
 		default:
 			next(nil)
@@ -47,10 +48,10 @@ func (m *machine) scripts(a cluster.Run) {
 }
 
 // startGroup starts the resources that do not run. If one fails, it stops the group.
-func (m *machine) startGroup(g int, done func(cluster.GroupState)) {
+func (m *machine) startGroup(g int, done func(model.GroupState)) {
 	r, deadline := m.has[g], m.w.Now()+promoteTimeout
 	if r == len(m.w.s.Config.Groups[g].Resources) {
-		done(cluster.GroupRunning)
+		done(model.GroupRunning)
 		return
 	}
 	mirror := m.replicaAt(g, r)
@@ -58,7 +59,7 @@ func (m *machine) startGroup(g int, done func(cluster.GroupState)) {
 		return mirror == nil || m.cancelledIn == m.run || mirror.promote() || m.w.Now() > deadline
 	}, func() {
 		if mirror != nil && !mirror.primary {
-			m.stopGroup(g, 0, func() { done(cluster.GroupFailed) })
+			m.stopGroup(g, 0, func() { done(model.GroupFailed) })
 			return
 		}
 		m.has[g] = r + 1

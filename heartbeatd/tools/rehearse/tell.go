@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Seconds is a time as people say it: 0.9 s, 11.1 s.
@@ -39,7 +40,7 @@ func (m *machine) log(a cluster.Log) {
 	switch {
 	case isDead && w.left(dead), strings.Contains(a.Text, "the foreign resources") && !w.hasForeign(m), strings.Contains(a.Text, "the local resources") && !w.hasLocal(m):
 		// nothing comes of it
-	case isDead && a.Level >= cluster.Warn:
+	case isDead && a.Level >= model.Warn:
 		w.tell(m, false, "%s (deadtime %s)", a.Text, short(w.s.Config.Deadtime))
 	case a.Text == "No STONITH device configured.":
 		if w.s.Config.Quorum.Policy == 0 {
@@ -47,7 +48,7 @@ func (m *machine) log(a cluster.Log) {
 		}
 	case has(said):
 	case strings.HasSuffix(a.Text, "Retrying...") && w.saidAt[a.Text] > w.event-w.began: // Endless retries change nothing.
-	case a.Level >= cluster.Warn:
+	case a.Level >= model.Warn:
 		w.tell(m, true, "%s", a.Text)
 	case strings.HasPrefix(a.Text, "quorum: "):
 		w.tell(m, false, "%s (%s)", a.Text, meant[a.Text[strings.LastIndexByte(a.Text, ' ')+1:]])
@@ -67,11 +68,11 @@ func (w *World) left(node string) bool {
 
 // hasLocal and hasForeign: there are groups that the words of the original can be about.
 func (w *World) hasLocal(m *machine) bool {
-	return slices.ContainsFunc(w.s.Config.Groups, func(g cluster.Group) bool { return g.Home == m.name })
+	return slices.ContainsFunc(w.s.Config.Groups, func(g model.Group) bool { return g.Home == m.name })
 }
 
 func (w *World) hasForeign(m *machine) bool {
-	return slices.ContainsFunc(w.s.Config.Groups, func(g cluster.Group) bool { return g.Home != m.name })
+	return slices.ContainsFunc(w.s.Config.Groups, func(g model.Group) bool { return g.Home != m.name })
 }
 
 // short is a time without zeros behind it: 10 s, 1m30s.

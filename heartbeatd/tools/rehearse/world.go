@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/sim"
@@ -20,8 +21,8 @@ import (
 
 // Setting is the cluster that is played.
 type Setting struct {
-	Config   cluster.Config // of any of its nodes
-	Watchdog time.Duration  // after so long without a sign of the daemon a machine resets itself; 0: it has no watchdog
+	Config   model.Config  // of any of its nodes
+	Watchdog time.Duration // after so long without a sign of the daemon a machine resets itself; 0: it has no watchdog
 	// Took is how long a resource took the last time ("start" or "stop"); ok is false if nobody knows.
 	Took func(resource, op string) (d time.Duration, ok bool)
 	// InterfaceOf returns the interface of a virtual IP for which haresources names none; "" if it is unknown. It may be nil.
@@ -62,8 +63,8 @@ type World struct {
 	broken  map[place]bool
 	groups  []fate
 
-	vips     []cluster.LostCarrier // all virtual IPs
-	cutLinks map[string]bool       // between all nodes
+	vips     []model.LostCarrier // all virtual IPs
+	cutLinks map[string]bool     // between all nodes
 	pulled   map[cable]bool
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/tests/kit/tracehash"
 )
 
@@ -35,7 +36,7 @@ func answers(node *cluster.Node) []any {
 	list := []any{v, node.LastConfirmed(), node.HasQuorum(), node.EditState()}
 	for g, group := range v.Groups[:min(len(v.Groups), 4)] {
 		list = append(list, node.Serving(g), node.StopCanWait([]int{g}))
-		if group.State == cluster.GroupRunning.String() {
+		if group.State == model.GroupRunning.String() {
 			list = append(list, node.Readiness(&v, g))
 		}
 	}

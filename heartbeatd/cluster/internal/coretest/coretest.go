@@ -13,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/statecount"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/witnessclient"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/failover"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
@@ -25,6 +24,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/random"
@@ -50,8 +50,8 @@ type Rig struct {
 
 // New returns a rig with two or three nodes. deadtime is 4 s, and the time of no_quorum is 6 s.
 func New(nodes int) *Rig {
-	cfg := &settings.Config{Node: "a", Generation: 1, Nodes: []string{"a", "b", "c"}[:nodes], Groups: []model.Group{{Home: "a", Key: "web"}},
-		Keepalive: time.Second, Deadtime: 4 * time.Second, Quorum: settings.Quorum{Time: 6 * time.Second}}
+	cfg := &settings.Config{Config: model.Config{Node: "a", Generation: 1, Nodes: []string{"a", "b", "c"}[:nodes], Groups: []model.Group{{Home: "a", Key: "web"}},
+		Keepalive: time.Second, Deadtime: 4 * time.Second, Quorum: model.Quorum{Time: 6 * time.Second}}}
 	cfg.Layout = model.NewLayout(cfg.Nodes, 0, cfg.Groups, nil)
 	now := time.Unix(1700000000, 0)
 	r := &Rig{Config: cfg, Clock: &model.Clock{Now: now, Started: now}, Life: lifecycle.New(cfg)}

@@ -2,7 +2,7 @@ package policy
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Claim is what speaks for and against one node keeping a contested group, or a class of groups.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -47,7 +47,7 @@ func (Defaults) EndMaintenance()                                                
 func (Defaults) HoldRunning()                                                     {}
 func (Defaults) LeaveAlone(*roster.Peer)                                          {}
 func (Defaults) Idle() bool                                                       { return true }
-func (Defaults) Saved() Saved                                                     { return Saved{} }
+func (Defaults) Saved() model.Saved                                               { return model.Saved{} }
 func (Defaults) Timers()                                                          {}
 func (Defaults) Next() (t time.Time)                                              { return t }
 func (Defaults) IsFencer(p *roster.Peer) bool                                     { return true }

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -42,7 +42,7 @@ type lifeEvents interface {
 	Timers()
 	Next() time.Time
 	Idle() bool // Nothing is in motion, so the daemon may reload.
-	Saved() Saved
+	Saved() model.Saved
 	Describe() Summary
 }
 

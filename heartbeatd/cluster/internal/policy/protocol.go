@@ -1,11 +1,9 @@
 package policy
 
 import (
-	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -46,17 +44,4 @@ func NewReport(held model.Class, stable bool, info string) *message.Message {
 	}
 	m.Set(model.FieldHeartbeatd, "1")
 	return m
-}
-
-// Saved is the part of cluster.Saved that the policies hand to their next incarnation.
-type Saved struct {
-	Held, Took                 model.Class
-	Found, PerGroup            bool
-	Groups, Idle, Away, Pinned []string
-	Lines                      []plan.LineState
-}
-
-// Runs reports whether line i, whose key is given, runs on this node.
-func (s Saved) Runs(i int, key string) bool {
-	return slices.Contains(s.Groups, key) && (s.Lines == nil || s.Lines[i].Runs)
 }

@@ -2,81 +2,43 @@
 package settings
 
 import (
+	"cmp"
 	"net/netip"
+	"slices"
 	"strings"
-	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/silence"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
-	"example.org/classicha.git/heartbeatd/wire/seal"
-	"example.org/classicha.git/internal/redact"
 )
 
-// Config has the fields of cluster.Config that are needed after the start. That type documents them.
+// Config is the configuration with what follows from it. Only Keys, Quorum, NextQuorum, PeerAddrs, Ipfail and
+// ReadsAnnouncements change while the daemon runs. Do not keep a copy of one of these.
 type Config struct {
-	Node       string
-	UUID       [16]byte
-	Generation uint64
-	Host       string
-	Pid        int
-	InPlace    bool
-
-	Nodes, Links []string
-	Ping         []PingNode
-	Ways         []silence.Way
-	Groups       []model.Group
-	Monitors     []model.Monitor
-	Settings     []string
-	Secrets      *redact.Set
-
-	Keepalive, Deadtime, Warntime, Initdead, Deadping time.Duration
-	HopFudge, CompressAbove                           int
-	Netstring, LogBadPack                             bool
-	Encrypt                                           seal.Mode
-
-	AutoFailback                                          model.Failback
-	FailbackDelay, WaitForPeer                            time.Duration
-	GroupsAtOnce                                          int
-	PerGroup, FindStrays, FailedStay, NoResources, Alerts bool
-
-	Fencing, FenceInSteps, PauseWithoutQuorum, TrackCopies  bool
-	ManualFailover, FollowUses, QuorumImplied               bool
-	FenceDelay, FixedWatchdog, FailoverLease, FallbackLease time.Duration
-	Copies                                                  copies.Records
-
-	// Only these fields change while the daemon runs. Do not keep a copy of one.
-	Keys                       *message.Keys
-	Quorum                     Quorum
-	NextQuorum                 *Quorum
-	PeerAddrs                  []netip.Addr
-	Ipfail, ReadsAnnouncements bool
+	model.Config
 
 	Layout  *model.Layout
 	LabelOf func(key string) string // It returns what messages call the group with that key.
 	Broken  mutation.Rule           // Only tests set it, and only Mutated reads it.
 }
 
-// PingNode is a host that only answers ICMP echo requests.
-type PingNode struct{ Name, Kind string }
-
-// Quorum has the lines no_quorum and witness of haext.cf, and the state that was on disk at the start.
-type Quorum struct {
-	Policy     quorum.Policy
-	Time, Poll time.Duration
-	Witness    string
-	Mind       quorum.Mind
+// New copies the configuration, so that the caller cannot change it later.
+func New(c *model.Config) *Config {
+	s := &Config{Config: *c, LabelOf: c.GroupNames().Label}
+	s.Groups, s.Monitors = slices.Clone(c.Groups), slices.Clone(c.Monitors)
+	s.Ping = model.Map(c.Ping, func(p model.PingNode) model.PingNode {
+		return model.PingNode{Name: p.Name, Kind: cmp.Or(p.Kind, "ping")}
+	})
+	if c.NextQuorum != nil {
+		s.NextQuorum = new(*c.NextQuorum)
+	}
+	s.Layout = model.NewLayout(c.Nodes, slices.Index(c.Nodes, c.Node), s.Groups, s.Monitors)
+	return s
 }
 
 // Mutated reports whether a test has disabled a rule. Without the build tag "mutations" it is the constant false, so
 // the compiler leaves the faulty branches out of a release.
 func (c *Config) Mutated(rule mutation.Rule) bool { return mutation.Enabled && c.Broken == rule }
-
-// WaitForever stands for "wait_for_peer forever". It exceeds every other duration.
-const WaitForever = 50 * 365 * 24 * time.Hour
 
 func (c *Config) GroupLabels(groups []int) string {
 	var labels []string

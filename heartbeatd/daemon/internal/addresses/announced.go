@@ -5,10 +5,11 @@ import (
 	"net/netip"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"github.com/vishvananda/netlink"
+
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/network/netaddr"
-	"github.com/vishvananda/netlink"
 )
 
 // announced is an address that clients reach through an announce line. haresources does not show their interface if the
@@ -38,13 +39,13 @@ func (w *carrierWatch) addAnnounced(node string, a config.Announcement) {
 }
 
 // lostAnnounced lists the announced addresses whose interfaces all lack carrier.
-func (w *carrierWatch) lostAnnounced(m netaddr.Machine) (list []cluster.LostCarrier) {
+func (w *carrierWatch) lostAnnounced(m netaddr.Machine) (list []model.LostCarrier) {
 	for _, a := range w.announced {
 		names := w.clientInterfaces(m, a)
 		if len(names) == 0 || slices.ContainsFunc(names, m.HasCarrier) {
 			continue
 		}
-		lost := cluster.LostCarrier{Group: a.group, Resource: -1, Address: a.Address.String(), Interface: names[0]}
+		lost := model.LostCarrier{Group: a.group, Resource: -1, Address: a.Address.String(), Interface: names[0]}
 		if a.vip != nil {
 			lost.Resource = a.vip.resource
 		}

@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/network/netaddr"
 	"example.org/classicha.git/heartbeatd/node/drbd"
@@ -63,7 +64,7 @@ func (w *carrierWatch) check(m netaddr.Machine) (ev cluster.Carriers, changed bo
 			ev.ClientLinks = append(ev.ClientLinks, name)
 		}
 		if !m.HasCarrier(name) {
-			ev.Lost = append(ev.Lost, cluster.LostCarrier{Group: v.group, Resource: v.resource, Address: v.IP.String(), Interface: name})
+			ev.Lost = append(ev.Lost, model.LostCarrier{Group: v.group, Resource: v.resource, Address: v.IP.String(), Interface: name})
 		}
 	}
 	w.own.check(m, &ev)

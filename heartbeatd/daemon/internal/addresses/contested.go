@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/network/netaddr"
 	"example.org/classicha.git/internal/pace"
 )
@@ -25,7 +26,7 @@ const (
 func (w *Watch) watchContested() {
 	var probed []netip.Addr
 	var probedAt time.Time
-	var reported []cluster.Trouble
+	var reported []problem.Trouble
 	for pace.Sleep(w.ctx, pace.Aligned(contestPoll)) {
 		ips := w.servedAddresses()
 		if len(reported) == 0 && slices.Equal(ips, probed) && time.Since(probedAt) < contestEvery {
@@ -33,10 +34,10 @@ func (w *Watch) watchContested() {
 		}
 		probed, probedAt = ips, time.Now()
 		found := contested(w.ctx, ips)
-		var list []cluster.Trouble
+		var list []problem.Trouble
 		for _, ip := range w.servedAddresses() { // after a switchover during the probe, the peer is right to answer
 			if hw := found[ip]; hw != nil {
-				list = append(list, cluster.Trouble{Kind: "address_contested", Subject: ip.String(), Critical: true,
+				list = append(list, problem.Trouble{Kind: "address_contested", Subject: ip.String(), Critical: true,
 					Text: fmt.Sprintf("another machine also answers for virtual IP %s of %s (MAC address %s): clients may reach either; remove the address from that machine", ip, w.o.Node, hw)})
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/network/netaddr"
 	"example.org/classicha.git/heartbeatd/node/resource"
 )
@@ -48,6 +49,6 @@ func (p *ownPath) check(m netaddr.Machine, ev *cluster.Carriers) {
 		return
 	}
 	for _, g := range p.groups {
-		ev.Lost = append(ev.Lost, cluster.LostCarrier{Group: g, Resource: -1, Address: p.address.String(), Interface: p.holder})
+		ev.Lost = append(ev.Lost, model.LostCarrier{Group: g, Resource: -1, Address: p.address.String(), Interface: p.holder})
 	}
 }

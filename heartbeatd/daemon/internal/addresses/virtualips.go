@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/network/netaddr"
 	"example.org/classicha.git/heartbeatd/node/resource"
 )
@@ -19,7 +20,7 @@ type virtualIPWatch struct {
 }
 
 type virtualIP struct {
-	at cluster.ResourceAt
+	at model.ResourceAt
 	ip netip.Addr
 }
 
@@ -28,7 +29,7 @@ func newVirtualIPWatch(o Options) (w virtualIPWatch) {
 	for g, group := range o.Groups {
 		for i, r := range group.Resources {
 			if ip := r.Spec().VIP.IP; ip.IsValid() && !slices.Contains(o.RunsEverywhere, r.Word) {
-				w.ips = append(w.ips, virtualIP{cluster.ResourceAt{Group: g, Resource: i}, ip})
+				w.ips = append(w.ips, virtualIP{model.ResourceAt{Group: g, Resource: i}, ip})
 			}
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/network/netaddr"
 	"example.org/classicha.git/heartbeatd/node/resource"
@@ -238,19 +239,19 @@ func (w *Watch) check(remind bool) (news []cluster.Event) {
 
 // see lists the missing addresses of a group. The place is the best of them: there something can
 // be done. An address that was never here is its script's business.
-func (g *watchedGroup) see(m netaddr.Machine, all map[netip.Addr]bool) (missing []string, place cluster.Place) {
-	place = cluster.PlaceDown
+func (g *watchedGroup) see(m netaddr.Machine, all map[netip.Addr]bool) (missing []string, place model.Place) {
+	place = model.PlaceDown
 	for _, s := range g.services {
 		sight := s.Sight(m, all)
 		if sight == netaddr.Here || !s.Known() {
 			continue
 		}
 		missing = append(missing, s.IP.String())
-		place = min(place, map[netaddr.Sight]cluster.Place{
-			netaddr.Ready: cluster.PlaceReady, netaddr.Bare: cluster.PlaceBare, netaddr.Down: cluster.PlaceDown}[sight])
+		place = min(place, map[netaddr.Sight]model.Place{
+			netaddr.Ready: model.PlaceReady, netaddr.Bare: model.PlaceBare, netaddr.Down: model.PlaceDown}[sight])
 	}
 	if len(missing) == 0 {
-		place = cluster.PlaceReady
+		place = model.PlaceReady
 	}
 	return missing, place
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/network/netaddr"
 	"example.org/classicha.git/heartbeatd/node/resource"
 )
@@ -33,7 +34,7 @@ func TestAddressWatch(t *testing.T) {
 			t.Errorf("the core hears %+v, want %+v", got, want)
 		}
 	}
-	gone := func(p cluster.Place) cluster.Event {
+	gone := func(p model.Place) cluster.Event {
 		return cluster.Addresses{Group: 1, Missing: []string{"203.0.113.3"}, Place: p}
 	}
 	set(true, "203.0.113.1/24", "203.0.113.3/24")
@@ -41,18 +42,18 @@ func TestAddressWatch(t *testing.T) {
 	w.Begin(1, groupOf("203.0.113.3", "203.0.113.9"))
 	hears(false)
 	set(true)
-	hears(false, gone(cluster.PlaceBare))
+	hears(false, gone(model.PlaceBare))
 	hears(false)
 	set(false)
-	hears(false, gone(cluster.PlaceDown))
-	hears(true, gone(cluster.PlaceDown)) // it may have missed it
+	hears(false, gone(model.PlaceDown))
+	hears(true, gone(model.PlaceDown)) // it may have missed it
 	set(true, "203.0.113.1/24")
-	hears(false, gone(cluster.PlaceReady))
+	hears(false, gone(model.PlaceReady))
 	if got := w.lost(1); len(got) != 1 {
 		t.Errorf("lost: %v", got)
 	}
 	w.Again([]int{1, 2})
-	hears(false, gone(cluster.PlaceReady))
+	hears(false, gone(model.PlaceReady))
 	set(true, "203.0.113.1/24", "203.0.113.3/24")
 	hears(false, cluster.Addresses{Group: 1})
 	w.End(1)

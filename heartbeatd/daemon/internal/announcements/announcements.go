@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/network/announce"
@@ -49,7 +50,7 @@ type announcement struct {
 	caller     *targets.Caller
 	cancel     context.CancelFunc // ends the running call
 	result     *announce.Result   // of the call that has just ended
-	problem    cluster.Trouble    // as the core has it
+	problem    problem.Trouble    // as the core has it
 	answered   bool               // A call has ended.
 }
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
@@ -56,7 +57,7 @@ type Scheduler struct {
 	running, last map[*backup.Tracker]*job.Job
 	saved         map[string]backup.Record // by mirror
 	report        cluster.BackupReport
-	troubles      []cluster.Trouble
+	troubles      []problem.Trouble
 }
 
 // New reads no file.
@@ -101,7 +102,7 @@ func (b *Scheduler) watch() {
 
 func (b *Scheduler) step(v *cluster.View) {
 	now := time.Now()
-	var troubles []cluster.Trouble
+	var troubles []problem.Trouble
 	for _, t := range b.trackers {
 		if j := b.running[t]; j != nil && v.Shutdown {
 			j.Cancel("heartbeat is stopping")

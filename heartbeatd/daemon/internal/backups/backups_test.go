@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
@@ -23,7 +24,7 @@ import (
 func standbyView(connection string) cluster.View {
 	return cluster.View{
 		Node: "b", Nodes: []cluster.NodeView{{Name: "a", Status: "active"}}, Groups: []cluster.GroupView{{Owner: "a", State: "running"}},
-		Mirrors: []cluster.MirrorView{{Name: "r0", Disk: "UpToDate", Connection: connection}},
+		Mirrors: []model.MirrorView{{Name: "r0", Disk: "UpToDate", Connection: connection}},
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/drillwatch"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
@@ -101,7 +102,7 @@ func (s *Standby) Start(verbRuns func() bool) {
 		View: s.View, Redact: s.Secrets.Text, Files: s.files.Load,
 		VerbRuns: verbRuns,
 		Log:      func(line string) { s.Log.Infof("hb drill: %s", s.Clean(line)) },
-		Report:   func(list []cluster.Trouble) { s.Loop.Post(cluster.HostTroubles{Source: "drill", List: list}) },
+		Report:   func(list []problem.Trouble) { s.Loop.Post(cluster.HostTroubles{Source: "drill", List: list}) },
 	})
 	s.watch.Store(w)
 	s.Loop.Go(func() { w.Run(s.Loop.Context()) })

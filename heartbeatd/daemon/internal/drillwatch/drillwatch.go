@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/service/drillstate"
 	"example.org/classicha.git/internal/pace"
@@ -33,7 +34,7 @@ type Node struct {
 	VerbRuns         func() bool
 	Redact           func(string) string
 	Log              func(line string)
-	Report           func([]cluster.Trouble)
+	Report           func([]problem.Trouble)
 }
 
 // Watch follows the drills of all groups on this node.
@@ -44,7 +45,7 @@ type Watch struct {
 
 	// These belong to Run.
 	trackers []*drillstate.Tracker
-	reported []cluster.Trouble
+	reported []problem.Trouble
 	running  *process
 	resume   time.Time // No drill begins before this time.
 
@@ -129,7 +130,7 @@ func (w *Watch) read() {
 	owners := slices.Clone(w.owners)
 	w.mu.Unlock()
 	var views []cluster.DrillView
-	var troubles []cluster.Trouble
+	var troubles []problem.Trouble
 	for i, t := range w.trackers {
 		in := drillstate.Inputs{Stamps: [3]uint32{host.Sum, w.node.Files(), owners[i].settings}}
 		if host.Installing {

@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/status/health"
 )
 
 func (n *node) setMirror(connection, peerDisk string) {
-	n.mirrors = []cluster.MirrorView{{Group: "10.0.0.1", Name: "r0", Connection: connection, Disk: "UpToDate", PeerDisk: peerDisk, Primary: n.active["S::db"]}}
+	n.mirrors = []model.MirrorView{{Group: "10.0.0.1", Name: "r0", Connection: connection, Disk: "UpToDate", PeerDisk: peerDisk, Primary: n.active["S::db"]}}
 	n.step(cluster.Mirrors{List: n.mirrors})
 }
 
@@ -31,7 +32,7 @@ func TestASingleNodeGetsAPeer(t *testing.T) {
 				s.runs(0, "S::db", "a")
 
 				s.steady, s.fenced = map[string]bool{"S::db": true}, true
-				s.tamper = func(c *cluster.Config) {
+				s.tamper = func(c *model.Config) {
 					c.TrackCopies, c.FailoverLease, c.FenceDelay = true, 30*time.Second, 5*time.Second
 				}
 				if s.a.disk = s.b.disk; s.a.reload() != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/tests/kit/seeds"
 	"example.org/classicha.git/tests/kit/tracehash"
@@ -133,7 +134,7 @@ func (o *operator) fault() {
 	case kind == 5 && len(n.monitors) > 0:
 		delete(n.active, o.lines[0][len(o.lines[0])-1])
 	default:
-		n.step(cluster.Standby{Class: cluster.Class(1 + o.Intn(3))})
+		n.step(cluster.Standby{Class: model.Class(1 + o.Intn(3))})
 	}
 }
 
@@ -289,7 +290,7 @@ func (o *operator) stopRound() {
 	}
 }
 
-func simulate(seed uint64, hashes *tracehash.Trace, tamper func(*cluster.Config)) *world {
+func simulate(seed uint64, hashes *tracehash.Trace, tamper func(*model.Config)) *world {
 	ext := []string{"", "failover per-group|"}[seed%2] + []string{"", "monitor all interval=3s"}[seed/2%2]
 	o := &operator{world: newWorld(seed, []int{2, 2, 3}[seed%3], []string{"on", "off"}[seed/4%2], ext, ""), wrongOK: map[*node]int{}}
 	o.fenced, o.tamper, o.hashes = o.Chance(0.6), tamper, hashes
@@ -331,7 +332,7 @@ func TestSimulationEdits(t *testing.T) {
 
 func TestOwnershipByLinesAloneIsCaught(t *testing.T) {
 	for seed := range uint64(200) {
-		w := simulate(seed, nil, func(c *cluster.Config) {
+		w := simulate(seed, nil, func(c *model.Config) {
 			for g := range c.Groups {
 				c.Groups[g].IDs = nil
 			}

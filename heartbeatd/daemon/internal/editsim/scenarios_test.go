@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/daemon/reload"
 	"example.org/classicha.git/heartbeatd/status/health"
 )
@@ -160,7 +162,7 @@ func TestFailedAdditionIsShownAndRetried(t *testing.T) {
 func TestSurvivorTriesDespiteAnOldFailure(t *testing.T) {
 	s := newScene(t, "off", perGroup, "a S::db")
 	s.b.broken = "S::db"
-	s.a.step(cluster.Standby{Class: cluster.HoldAll})
+	s.a.step(cluster.Standby{Class: model.HoldAll})
 	s.runs(5, "S::db", "a")
 	if unfit := s.a.core.View().Groups[0].Unfit; len(unfit) != 1 || unfit[0].Node != "b" {
 		t.Errorf("unfit are %v, want b", unfit)
@@ -177,14 +179,14 @@ func TestSurvivorTriesDespiteAnOldFailure(t *testing.T) {
 func TestReloadForgetsNothing(t *testing.T) {
 	for _, ext := range []string{monitored, perGroup + monitored} {
 		s := newScene(t, "off", ext, "a 10.0.0.1 S::db|a S::web")
-		s.a.step(cluster.ByHand{Kind: cluster.Release, Groups: []int{0}})
+		s.a.step(cluster.ByHand{Kind: model.Release, Groups: []int{0}})
 		s.fenced = true
 		s.edit("a 10.0.0.9 S::db|a S::web", s.a, s.b)
 		s.runs(15, "S::db", "")
 		s.says(health.Critical, "stopped by hand on a")
 		s.b.powerOff()
 		s.wait(10 * time.Second)
-		s.a.step(cluster.ByHand{Kind: cluster.Release, Groups: []int{0}})
+		s.a.step(cluster.ByHand{Kind: model.Release, Groups: []int{0}})
 		fenced := s.count("b: power off")
 		s.edit(s.a.disk.resources, s.a)
 		delete(s.a.active, "S::web")
@@ -209,7 +211,7 @@ func TestNodeWithAnOldSecretWaits(t *testing.T) {
 func TestSlowGroupHoldsUpNoOther(t *testing.T) {
 	s := newScene(t, "off", perGroup+monitored, "a S::db|a S::web")
 	s.slow["stop S::db"], s.slow["start S::db"] = time.Minute, time.Minute
-	s.a.step(cluster.Standby{Class: cluster.HoldAll})
+	s.a.step(cluster.Standby{Class: model.HoldAll})
 	s.runs(1, "S::web", "b")
 	s.runs(65, "S::db", "b")
 	delete(s.b.active, "S::web")
@@ -238,7 +240,7 @@ func TestTwoHundredGroupsFailOverBesideASlowOne(t *testing.T) {
 func TestSwitchoverNeedsNoLargePackets(t *testing.T) {
 	s := newScene(t, "off", perGroup, manyLines(40))
 	s.mtu = 900
-	s.a.step(cluster.Standby{Class: cluster.HoldAll})
+	s.a.step(cluster.Standby{Class: model.HoldAll})
 	s.runs(8, "S::service-number-39", "b")
 }
 
@@ -247,10 +249,10 @@ func TestFailbackWaitsForAFitNode(t *testing.T) {
 		s := newScene(t, "on", ext+"|announce 10.0.0.1 /bin/true", "a 10.0.0.1")
 		s.a.powerOff()
 		s.runs(10, "10.0.0.1", "b")
-		s.tamper = func(c *cluster.Config) { c.ReadsAnnouncements = true }
+		s.tamper = func(c *model.Config) { c.ReadsAnnouncements = true }
 		s.a.boot()
 		s.runs(15, "10.0.0.1", "b")
-		s.a.step(cluster.HostTroubles{List: []cluster.Trouble{{Kind: "announce_unreadable", Subject: "10.0.0.1", Text: "the token has expired"}}})
+		s.a.step(cluster.HostTroubles{List: []problem.Trouble{{Kind: "announce_unreadable", Subject: "10.0.0.1", Text: "the token has expired"}}})
 		s.a.step(cluster.AnnouncementsRead{})
 		s.runs(15, "10.0.0.1", "b")
 		s.a.step(cluster.HostTroubles{})
@@ -281,7 +283,7 @@ func TestThreeNodesKeepAndFailOverAHalfEditedGroup(t *testing.T) {
 		n.boot()
 	}
 	s.runs(15, "S::db", "a")
-	s.a.step(cluster.Standby{Class: cluster.HoldAll})
+	s.a.step(cluster.Standby{Class: model.HoldAll})
 	s.edit(s.a.disk.resources, s.a)
 	s.runs(5, "S::db", "b")
 	s.edit("a 10.0.0.9 S::db", s.b, c)
@@ -337,7 +339,7 @@ func TestReloadRightAfterAKillStillCompletesTheGroup(t *testing.T) {
 	s.a.kill()
 	delete(s.a.active, "S::web")
 	s.a.boot()
-	held := reload.Save(s.a.model.Lines, cluster.Saved{Held: cluster.HoldLocal, Groups: []string{"S::db"}, Found: true}, nil)
+	held := reload.Save(s.a.model.Lines, model.Saved{Held: model.HoldLocal, Groups: []string{"S::db"}, Found: true}, nil)
 	s.a.kill()
 	s.a.start(&held)
 	s.runs(15, "S::web", "a")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/status/health"
 )
@@ -32,14 +33,14 @@ func TestNothingStartsAStoppedGroup(t *testing.T) {
 		s.barred, s.steady = map[string]bool{"10.0.0.1": true, "S::db": true}, map[string]bool{"S::web": true}
 		s.configure(ext+stopDB, s.a)
 		s.runs(0, "S::db", "")
-		s.a.step(cluster.Standby{Class: cluster.HoldLocal}) // b does not have the line yet.
+		s.a.step(cluster.Standby{Class: model.HoldLocal}) // b does not have the line yet.
 		s.wait(15 * time.Second)
 		s.configure(ext, s.b)
 		s.configure(ext+stopDB, s.b, s.a)
 		s.says(health.OK, "")
 		s.steady = nil
 		for _, n := range s.nodes {
-			for _, ev := range []cluster.Event{cluster.Cleanup{}, cluster.ByHand{Kind: cluster.Acquire, Groups: []int{0}}, cluster.Maintain{On: true}, cluster.Maintain{}, cluster.Maintain{}} {
+			for _, ev := range []cluster.Event{cluster.Cleanup{}, cluster.ByHand{Kind: model.Acquire, Groups: []int{0}}, cluster.Maintain{On: true}, cluster.Maintain{}, cluster.Maintain{}} {
 				n.step(ev)
 				s.wait(time.Second)
 			}
@@ -63,9 +64,9 @@ func TestARepairIsNeitherDisturbedNorJoined(t *testing.T) {
 	inEachPolicy(t, func(s scene, ext string) {
 		s.configure(ext+stopDB, s.b, s.a)
 		s.b.active["S::db"] = true
-		s.a.step(cluster.Standby{Class: cluster.HoldLocal})
+		s.a.step(cluster.Standby{Class: model.HoldLocal})
 		s.wait(15 * time.Second)
-		s.b.step(cluster.Standby{Class: cluster.HoldForeign})
+		s.b.step(cluster.Standby{Class: model.HoldForeign})
 		s.runs(15, "S::db", "b")
 		s.says(health.OK, "")
 		s.configure(ext, s.b, s.a, s.b, s.a)

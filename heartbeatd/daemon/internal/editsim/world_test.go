@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
@@ -38,7 +39,7 @@ type world struct {
 	// twice allows two owners, as in a partition without fencing.
 	twice bool
 	// tamper changes the configuration of each core. It may be nil.
-	tamper func(*cluster.Config)
+	tamper func(*model.Config)
 	errs   []error
 	trace  []string
 	hashes *tracehash.Trace // It may be nil.
@@ -57,16 +58,16 @@ type node struct {
 	active             map[string]bool
 	broken             string   // The start of this resource fails.
 	entries            []string // This is the ledger in /run.
-	left               []cluster.LeftRunning
+	left               []model.LeftRunning
 	generation         uint64
-	quorum, nextQuorum cluster.Quorum // These are the settings in force with the persisted state, and those of the file.
+	quorum, nextQuorum model.Quorum // These are the settings in force with the persisted state, and those of the file.
 	confirmed          time.Time
-	mirrors            []cluster.MirrorView
+	mirrors            []model.MirrorView
 
 	core      *cluster.Node // It is nil while no daemon runs.
 	loaded    files         // The daemon has accepted these last.
 	model     plan.Model
-	monitors  []cluster.Monitor
+	monitors  []model.Monitor
 	ledger    *scripts.Ledger
 	leftovers []plan.Resource
 	tick      *sim.Timer
@@ -141,7 +142,7 @@ func (n *node) boot() {
 }
 
 func (n *node) start(held *state.Held) {
-	c, model := n.load(n.loaded)
+	c, loaded := n.load(n.loaded)
 	cfg := daemon.CoreConfig(c)
 	n.generation++
 	cfg.Generation, cfg.UUID[0], cfg.Fencing, cfg.Left, cfg.InPlace, cfg.Host = n.generation, byte(n.i+1), n.w.fenced, n.left, held != nil, n.name
@@ -155,16 +156,16 @@ func (n *node) start(held *state.Held) {
 	if n.w.tamper != nil {
 		n.w.tamper(&cfg)
 	}
-	var saved cluster.Saved
+	var saved model.Saved
 	if record := scripts.Parse(n.entries); held != nil {
 		record.Mark(held)
-		saved, n.leftovers = reload.Resume(*held, model.Lines)
+		saved, n.leftovers = reload.Resume(*held, loaded.Lines)
 		saved.Confirmed = n.confirmed
 	} else {
-		saved, n.leftovers = record.Recover(model.Lines, n.status)
+		saved, n.leftovers = record.Recover(loaded.Lines, n.status)
 	}
 	n.w.notef("%s: daemon starts with %s; has %v, stops %d", n.name, n.loaded.resources, saved.Groups, len(n.leftovers))
-	n.model, n.monitors, n.ledger = model, cfg.Monitors, scripts.NewLedger(model.Lines, saved, n.leftovers)
+	n.model, n.monitors, n.ledger = loaded, cfg.Monitors, scripts.NewLedger(loaded.Lines, saved, n.leftovers)
 	n.entries, n.core = n.ledger.Entries(), cluster.New(cfg, n.w.Uint64(), saved)
 	n.step(cluster.Tick{})
 	if n.mirrors != nil {
@@ -280,7 +281,7 @@ func (n *node) perform(action cluster.Action) {
 		}
 		n.answer(cluster.Answered{Monitor: a.Monitor, ID: a.ID, Answer: answer})
 	case cluster.Probe:
-		stopped := func(at cluster.ResourceAt) bool {
+		stopped := func(at model.ResourceAt) bool {
 			return !n.active[n.model.Lines[at.Group].Resources[at.Resource].Word]
 		}
 		n.answer(cluster.Probed{ID: a.ID, Running: slices.DeleteFunc(slices.Clone(a.Resources), stopped)})
@@ -314,11 +315,11 @@ func (n *node) perform(action cluster.Action) {
 
 type operation struct {
 	verb, word string
-	at         cluster.ResourceAt
+	at         model.ResourceAt
 }
 
 func (n *node) operations(run cluster.Run) (list []operation) {
-	if run.Kind == cluster.Adapt && len(run.Start) == 0 {
+	if run.Kind == model.Adapt && len(run.Start) == 0 {
 		for _, r := range slices.Backward(n.leftovers) {
 			list = append(list, operation{verb: "stop", word: r.Word})
 		}
@@ -327,12 +328,12 @@ func (n *node) operations(run cluster.Run) (list []operation) {
 	for _, g := range run.Groups {
 		var stops, starts []operation
 		for i, r := range n.model.Lines[g].Resources {
-			at := cluster.ResourceAt{Group: g, Resource: i}
-			meant := !slices.Contains(run.Absent, at) && i >= run.From && (run.Kind != cluster.Adapt || slices.Contains(run.Start, i))
-			if run.Kind == cluster.Release || run.Kind == cluster.Restart && meant {
+			at := model.ResourceAt{Group: g, Resource: i}
+			meant := !slices.Contains(run.Absent, at) && i >= run.From && (run.Kind != model.Adapt || slices.Contains(run.Start, i))
+			if run.Kind == model.Release || run.Kind == model.Restart && meant {
 				stops = slices.Insert(stops, 0, operation{"stop", r.Word, at})
 			}
-			if run.Kind != cluster.Release && meant {
+			if run.Kind != model.Release && meant {
 				starts = append(starts, operation{"start", r.Word, at})
 			}
 		}
@@ -363,10 +364,10 @@ func (n *node) execute(run cluster.Run, list []operation, done cluster.JobDone) 
 		w.failf("E6: %s starts %s in spite of a stopped line", n.name, op.word)
 	case op.verb == "start" && op.word == n.broken:
 		done.Failed, done.Reason, done.Exit, rest = []int{op.at.Group}, "start of "+op.word+": exit code 1", 1, nil
-		if run.Kind == cluster.Adapt {
+		if run.Kind == model.Adapt {
 			done.Absent = run.Start[slices.Index(run.Start, op.at.Resource):]
 		} else {
-			rest = n.operations(cluster.Run{Kind: cluster.Release, Groups: run.Groups})
+			rest = n.operations(cluster.Run{Kind: model.Release, Groups: run.Groups})
 		}
 	case op.verb == "start":
 		if n.active[op.word] = true; owners != "" && !w.twice {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/fencing/fencer"
@@ -123,7 +124,7 @@ func (f *Agents) PowerOn(node string, id uint64) {
 // NoteReturned records the nodes that are back although no agent has powered them on.
 func (f *Agents) NoteReturned(v *cluster.View) {
 	for _, t := range v.Troubles {
-		back := func(n cluster.NodeView) bool { return n.Name == t.Subject && n.Status == cluster.StatusActive.String() }
+		back := func(n cluster.NodeView) bool { return n.Name == t.Subject && n.Status == model.StatusActive.String() }
 		if (t.Kind == fencer.PowerOnFailed || t.Kind == fencer.NodeLeftOff) && t.Node == v.Node && slices.ContainsFunc(v.Nodes, back) {
 			f.Loop.Go(func() { f.fencer.Returned(t.Subject) })
 		}

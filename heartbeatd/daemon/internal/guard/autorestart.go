@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/internal/sdnotify"
 )
 
@@ -64,7 +65,7 @@ func (a *AutoRestart) isSafe(v *cluster.View) bool {
 		return false
 	}
 	return !slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool {
-		return n.Name != v.Node && n.Type == "normal" && !n.Ours && n.Status != cluster.StatusDead.String()
+		return n.Name != v.Node && n.Type == "normal" && !n.Ours && n.Status != model.StatusDead.String()
 	})
 }
 

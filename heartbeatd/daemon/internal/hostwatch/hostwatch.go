@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/node/resource"
@@ -43,11 +44,11 @@ const HostNameEvery = 3 * time.Second
 
 // HostName warns while a new daemon would not get the name of this node.
 func (w *Watcher) HostName(node string) {
-	var reported []cluster.Trouble
+	var reported []problem.Trouble
 	for pace.Sleep(w.Loop.Context(), pace.Aligned(HostNameEvery)) {
-		var list []cluster.Trouble
+		var list []problem.Trouble
 		if host, _ := os.Hostname(); !strings.EqualFold(host, node) && !sysenv.Env(w.ConfDir).NodeinfoUsed {
-			list = []cluster.Trouble{{Kind: "host_name_changed", Subject: node,
+			list = []problem.Trouble{{Kind: "host_name_changed", Subject: node,
 				Text: fmt.Sprintf("the host name of %s has changed to %q, with which heartbeat would not start", node, host)}}
 		}
 		if !slices.Equal(list, reported) {
@@ -62,7 +63,7 @@ const stopNoteEvery = 3 * time.Second
 // Verbs reports an interrupted verb, and a service that it has left stopped.
 func (w *Watcher) Verbs() {
 	var watch stopnote.Watch
-	var interrupted []cluster.Trouble
+	var interrupted []problem.Trouble
 	w.readVerb() // A verb may have restarted the daemon.
 	for pace.Sleep(w.Loop.Context(), pace.Aligned(stopNoteEvery)) {
 		v := w.View()

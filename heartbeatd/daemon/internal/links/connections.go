@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/network/media"
 	"example.org/classicha.git/heartbeatd/network/tickle"
@@ -65,7 +66,7 @@ func (s *Set) sendConnections(generation uint64, report []byte) bool {
 // empty if there is no peer, or if one runs Heartbeat 3.0.6, which would start a script for each report.
 func connectionsLink(v *cluster.View, all []media.Medium) string {
 	peers := slices.DeleteFunc(slices.Clone(v.Nodes), func(n cluster.NodeView) bool {
-		return n.Name == v.Node || n.Type != "normal" || n.Status == cluster.StatusDead.String()
+		return n.Name == v.Node || n.Type != "normal" || n.Status == model.StatusDead.String()
 	})
 	for _, m := range all {
 		works := func(l cluster.LinkView) bool { return l.Name == m.Link() && l.Status == "up" }

@@ -16,6 +16,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
@@ -53,14 +54,14 @@ type Deps struct {
 type Set struct {
 	Deps
 	prober   *probe.Prober
-	evidence *evidence.Host                       // It is nil if the daemon manages no resources.
-	watched  []*watched                           // as the core numbers them
-	stopped  map[cluster.ResourceAt]stoppedResult // It belongs to the running Probe.
+	evidence *evidence.Host                     // It is nil if the daemon manages no resources.
+	watched  []*watched                         // as the core numbers them
+	stopped  map[model.ResourceAt]stoppedResult // It belongs to the running Probe.
 }
 
 // watched is a monitor of the core with its check.
 type watched struct {
-	cluster.Monitor
+	model.Monitor
 	check   monitor.Check
 	turn    probe.Turn
 	id      uint64             // of the newest check
@@ -74,11 +75,11 @@ type watched struct {
 
 // New returns a Set without monitors.
 func New(deps Deps) *Set {
-	return &Set{Deps: deps, prober: probe.New(deps.Runner, deps.Exec), stopped: map[cluster.ResourceAt]stoppedResult{}}
+	return &Set{Deps: deps, prober: probe.New(deps.Runner, deps.Exec), stopped: map[model.ResourceAt]stoppedResult{}}
 }
 
 // Add takes the next monitor of the core. It must precede the first check.
-func (s *Set) Add(m cluster.Monitor, check monitor.Check) {
+func (s *Set) Add(m model.Monitor, check monitor.Check) {
 	s.watched = append(s.watched, &watched{Monitor: m, check: check, turn: probe.NewTurn()})
 }
 

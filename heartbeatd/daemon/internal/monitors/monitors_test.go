@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
@@ -57,16 +58,16 @@ func oneResource(t *testing.T, dir string) *Set {
 	}
 	s := New(Deps{Conf: &config.Config{}, Groups: []resource.Group{{Resources: []resource.Resource{resource.ParseWord("Rsc::a")}}},
 		Runner: runner, Status: runner.Status, Loop: loop.New()})
-	s.Add(cluster.Monitor{Rule: monitor.DefaultRule()}, monitor.Check{})
+	s.Add(model.Monitor{Rule: monitor.DefaultRule()}, monitor.Check{})
 	t.Cleanup(func() { s.Loop.Stop(); s.Loop.Wait(); _ = runner.Close() })
 	return s
 }
 
 func TestOnlyARoutineProbeUsesARecentResult(t *testing.T) {
 	dir := t.TempDir()
-	s, at := oneResource(t, dir), cluster.ResourceAt{}
+	s, at := oneResource(t, dir), model.ResourceAt{}
 	finds := func(routine bool) bool {
-		s.Probe(cluster.Probe{Resources: []cluster.ResourceAt{at}, Routine: routine})
+		s.Probe(cluster.Probe{Resources: []model.ResourceAt{at}, Routine: routine})
 		result, _ := (<-s.Loop.Events()).(cluster.Probed)
 		return len(result.Running) > 0
 	}

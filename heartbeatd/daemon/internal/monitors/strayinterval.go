@@ -5,7 +5,7 @@ import (
 	"os"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file keeps an idle standby from starting the status programs of all resources at the shortest monitor interval.
@@ -37,7 +37,7 @@ func (r stoppedResult) holds(now time.Time, units unitStamp) bool {
 
 // foundStopped returns a result that lasts for the interval of the resource's own monitors. That of a unit lasts for the
 // longest of them, because its start changes the stamp.
-func (s *Set) foundStopped(ctx context.Context, at cluster.ResourceAt, now time.Time, units unitStamp) stoppedResult {
+func (s *Set) foundStopped(ctx context.Context, at model.ResourceAt, now time.Time, units unitStamp) stoppedResult {
 	shortest, longest := stoppedLimit, time.Duration(0)
 	for _, w := range s.watched {
 		if w.Group == at.Group && w.Resource == at.Resource {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/node/resource"
@@ -32,7 +33,7 @@ func (s *Set) Probe(a cluster.Probe) {
 			delete(s.stopped, at)
 			obstacles := len(done.Obstacles)
 			if why := s.obstacle(ctx, at); why != "" {
-				done.Obstacles = append(done.Obstacles, cluster.Obstacle{ResourceAt: at, Reason: why})
+				done.Obstacles = append(done.Obstacles, model.Obstacle{ResourceAt: at, Reason: why})
 			}
 			if runsEverywhere(r) || slices.Contains(s.Conf.RunsEverywhere, r.Word) {
 				continue
@@ -53,7 +54,7 @@ func (s *Set) Probe(a cluster.Probe) {
 }
 
 // obstacle says why this standby could not start a resource, or returns "".
-func (s *Set) obstacle(ctx context.Context, at cluster.ResourceAt) string {
+func (s *Set) obstacle(ctx context.Context, at model.ResourceAt) string {
 	why := s.Runner.Obstacle(ctx, s.Groups[at.Group], at.Resource)
 	if why != "" || s.evidence == nil {
 		return why
@@ -68,7 +69,7 @@ func (s *Set) Obstacles(ctx context.Context) map[string]string {
 		if v == nil || v.Groups[w.Group].Owner == "" || v.Groups[w.Group].Owner == v.Node {
 			continue
 		}
-		if why := s.obstacle(ctx, cluster.ResourceAt{Group: w.Group, Resource: w.Resource}); why != "" {
+		if why := s.obstacle(ctx, model.ResourceAt{Group: w.Group, Resource: w.Resource}); why != "" {
 			found[v.Groups[w.Group].Key] = why
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 const (
@@ -60,7 +61,7 @@ func (m *Meter) Answered(by string) {
 // Show warns if this node loses packets to a third party while a heartbeat link loses some too. Without the latter, the
 // third party may just limit its answers.
 func (m *Meter) Show(v *cluster.View) {
-	isLossy := func(t cluster.Trouble) bool { return t.Kind == "link_lossy" }
+	isLossy := func(t problem.Trouble) bool { return t.Kind == "link_lossy" }
 	if !slices.ContainsFunc(v.Causes, isLossy) && !slices.ContainsFunc(v.Troubles, isLossy) {
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 func TestOnlyRepeatedLossBesideALossyLinkNamesTheNode(t *testing.T) {
@@ -30,7 +31,7 @@ func TestOnlyRepeatedLossBesideALossyLinkNamesTheNode(t *testing.T) {
 				}
 				time.Sleep(time.Second)
 			}
-			v := cluster.View{Node: "a", Troubles: []cluster.Trouble{{Node: "b", Kind: c.link}}}
+			v := cluster.View{Node: "a", Troubles: []problem.Trouble{{Node: "b", Kind: c.link}}}
 			if m.Show(&v); len(v.Warnings) > 0 != c.named {
 				t.Errorf("%s: the warnings are %q", name, v.Warnings)
 			}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/catalog/services"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/service/audit"
 	"example.org/classicha.git/heartbeatd/service/drillstate"
@@ -35,10 +35,10 @@ func (s *Prober) watchBelowMounts(node string, groups []resource.Group, exclude 
 		if busy {
 			continue
 		}
-		var list []cluster.Trouble
+		var list []problem.Trouble
 		for _, dir := range dirs {
 			if found[dir] = audit.WrittenBelow(dir, found[dir], packages); found[dir] != "" {
-				list = append(list, cluster.Trouble{Kind: "written_below_mount", Subject: path.Join(dir, services.StaleNote),
+				list = append(list, problem.Trouble{Kind: "written_below_mount", Subject: path.Join(dir, services.StaleNote),
 					Text: wording.OneLine(path.Join(dir, found[dir])) + " was written on the local disk of " + node + " while its mirror was not mounted, so the service lacks it"})
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/network/nic"
 	"example.org/classicha.git/internal/pace"
 )
@@ -15,7 +16,7 @@ const bondInterval = 5 * time.Second
 
 // watchBonds reports bonds that have lost redundancy. exclude has the words of proofs_exclude.
 func (s *Prober) watchBonds(node string, exclude []string) {
-	var previous, reported []cluster.Trouble
+	var previous, reported []problem.Trouble
 	for pace.Sleep(s.Loop.Context(), bondInterval) {
 		links, err := netlink.LinkList()
 		if err != nil {
@@ -34,10 +35,10 @@ func (s *Prober) watchBonds(node string, exclude []string) {
 	}
 }
 
-func bondTroubles(node string, links []netlink.Link, exclude []string) (list []cluster.Trouble) {
+func bondTroubles(node string, links []netlink.Link, exclude []string) (list []problem.Trouble) {
 	for _, p := range nic.DeadPorts(links) {
 		if !slices.Contains(exclude, "bond:"+p.Bond) && !slices.Contains(exclude, "bond:"+p.Name) {
-			list = append(list, cluster.Trouble{Kind: "bond_port_dead", Subject: p.Name, Text: "port " + p.Name + " of " + p.Bond + " on " + node + " has no link"})
+			list = append(list, problem.Trouble{Kind: "bond_port_dead", Subject: p.Name, Text: "port " + p.Name + " of " + p.Bond + " on " + node + " has no link"})
 		}
 	}
 	return list

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/service/compose"
 	"example.org/classicha.git/internal/pace"
@@ -31,7 +31,7 @@ func (s *Prober) watchContainers(node string, groups []resource.Group) {
 			}
 		}
 	}
-	found := make([][]cluster.Trouble, len(projects))
+	found := make([][]problem.Trouble, len(projects))
 	for pause := time.Duration(0); len(projects) > 0 && pace.Sleep(s.Loop.Context(), pause); {
 		began := time.Now()
 		for i, args := range projects {
@@ -47,13 +47,13 @@ func (s *Prober) watchContainers(node string, groups []resource.Group) {
 	}
 }
 
-func containerTroubles(node string, findings []compose.Finding) (list []cluster.Trouble) {
+func containerTroubles(node string, findings []compose.Finding) (list []problem.Trouble) {
 	for _, f := range findings {
 		kind, format := "container_has_local_data", "%[4]s is outside the mounts of the %[1]s container %[2]s on %[3]s, so a restart or a failover leaves it behind"
 		if f.Kept {
 			kind, format = "container_kept", "%[4]s is only in the stopped %[1]s container %[2]s on %[3]s, so the service lacks it"
 		}
-		list = append(list, cluster.Trouble{Kind: kind, Subject: f.Container, Text: fmt.Sprintf(format, f.Engine, f.Container, node, wording.OneLine(f.File))})
+		list = append(list, problem.Trouble{Kind: kind, Subject: f.Container, Text: fmt.Sprintf(format, f.Engine, f.Container, node, wording.OneLine(f.File))})
 	}
 	return list
 }

@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/drillwatch"
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
@@ -43,9 +44,9 @@ type Prober struct {
 	host        *evidence.Host // It is nil if the daemon manages no resources.
 	tracker     proof.Tracker
 	running     map[*proof.Probe]context.CancelFunc
-	troubles    []cluster.Trouble
-	belowMounts []cluster.Trouble
-	containers  []cluster.Trouble
+	troubles    []problem.Trouble
+	belowMounts []problem.Trouble
+	containers  []problem.Trouble
 	shutDown    []string // This node has notes about the XFS on these mount points.
 }
 
@@ -151,7 +152,7 @@ func (s *Prober) reportFindings() {
 		return
 	}
 	for _, t := range list {
-		if !slices.ContainsFunc(s.troubles, func(old cluster.Trouble) bool { return old.Kind == t.Kind && old.Subject == t.Subject }) {
+		if !slices.ContainsFunc(s.troubles, func(old problem.Trouble) bool { return old.Kind == t.Kind && old.Subject == t.Subject }) {
 			s.Log.Warnf("%s", t.Text)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
@@ -27,9 +28,9 @@ func HungCalls(node string, calls []resource.HungCall) cluster.HostTroubles {
 	return report
 }
 
-func hungTrouble(node, name, why string) cluster.Trouble {
+func hungTrouble(node, name, why string) problem.Trouble {
 	name = fmt.Sprintf("%.*s", maxHungName, name)
-	return cluster.Trouble{Kind: "operation_hung", Subject: name, Critical: true, Text: fmt.Sprintf("%s hangs on %s: it %s", name, node, why)}
+	return problem.Trouble{Kind: "operation_hung", Subject: name, Critical: true, Text: fmt.Sprintf("%s hangs on %s: it %s", name, node, why)}
 }
 
 // watchJob reports a job that does not end. The job calls the returned function when it has ended.
@@ -40,7 +41,7 @@ func (m *Manager) watchJob(id uint64) (ended func()) {
 	reported := make(chan struct{})
 	t := time.AfterFunc(limit, func() {
 		why := fmt.Sprintf("has run for more than %v; check the log", limit)
-		m.Loop.Post(cluster.HostTroubles{Source: source, List: []cluster.Trouble{hungTrouble(m.Conf.HA.Node, "starting or stopping groups", why)}})
+		m.Loop.Post(cluster.HostTroubles{Source: source, List: []problem.Trouble{hungTrouble(m.Conf.HA.Node, "starting or stopping groups", why)}})
 		close(reported)
 	})
 	return func() {

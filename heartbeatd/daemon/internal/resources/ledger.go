@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/daemon/internal/scripts"
 	"example.org/classicha.git/heartbeatd/daemon/reload"
@@ -29,7 +29,7 @@ func SizedLedger(path string, groups int) durable.File {
 const ledgerWait = time.Second
 
 // OpenLedger begins the ledger with the groups that run at the daemon's start.
-func (m *Manager) OpenLedger(saved cluster.Saved) {
+func (m *Manager) OpenLedger(saved model.Saved) {
 	m.ledger = *scripts.NewLedger(reload.Lines(m.Conf), saved, m.scripts.Leftovers)
 	if len(saved.Groups) > 0 {
 		m.SaveLedger() // The lines may have changed.
@@ -74,7 +74,7 @@ func (m *Manager) statusOf(g state.HeldGroup) (some, all bool) {
 }
 
 // Recover looks for the groups of a killed daemon.
-func (m *Manager) Recover() (s cluster.Saved) {
+func (m *Manager) Recover() (s model.Saved) {
 	record, err := ReadLedger(m.LedgerFile)
 	if errors.Is(err, os.ErrNotExist) {
 		return s
@@ -91,7 +91,7 @@ func (m *Manager) Recover() (s cluster.Saved) {
 }
 
 // Inherit takes over what the previous incarnation has handed over.
-func (m *Manager) Inherit(h state.Held) (s cluster.Saved) {
+func (m *Manager) Inherit(h state.Held) (s model.Saved) {
 	lines := reload.Lines(m.Conf)
 	if len(h.Lines) == 0 { // An earlier release has saved only the keys.
 		for _, key := range h.Groups {
@@ -107,17 +107,17 @@ func (m *Manager) Inherit(h state.Held) (s cluster.Saved) {
 }
 
 // Held returns what the next incarnation must know.
-func (m *Manager) Held(s cluster.Saved) state.Held {
+func (m *Manager) Held(s model.Saved) state.Held {
 	return reload.Save(reload.Lines(m.Conf), s, m.scripts.Leftovers)
 }
 
 // WatchAddresses starts to watch the virtual IPs of the groups that run at the daemon's start.
-func (m *Manager) WatchAddresses(s cluster.Saved) {
+func (m *Manager) WatchAddresses(s model.Saved) {
 	groups := map[int]resource.Group{}
 	for i, line := range s.Lines {
-		var absent []cluster.ResourceAt
+		var absent []model.ResourceAt
 		for _, a := range line.Absent {
-			absent = append(absent, cluster.ResourceAt{Group: i, Resource: a.Resource})
+			absent = append(absent, model.ResourceAt{Group: i, Resource: a.Resource})
 		}
 		if line.Runs {
 			groups[i], _ = m.scripts.Present(i, absent)

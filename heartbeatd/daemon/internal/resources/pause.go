@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/heartbeatd/node/freezer"
@@ -76,7 +77,7 @@ func sideBySide(count int, f func(int)) {
 
 // FindFrozen looks for what a killed daemon has left paused. The peer may have taken over since, so the groups stay
 // frozen until this node has quorum. Without it, their stop hangs and the stop time of no_quorum resets the machine.
-func (m *Manager) FindFrozen(saved cluster.Saved) {
+func (m *Manager) FindFrozen(saved model.Saved) {
 	m.leftFrozen = len(freezer.Ledger(m.FrozenDir).Frozen()) > 0
 	if len(saved.Groups) == 0 {
 		m.thawLeftovers()

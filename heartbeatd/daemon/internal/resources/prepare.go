@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/daemon/internal/synhold"
 )
@@ -24,7 +25,7 @@ type preparation struct {
 // planPreparation returns what a job does before its scripts.
 func (m *Manager) planPreparation(a cluster.Run, stopped bool, core Core) (prepare func()) {
 	groups := a.Groups
-	if a.Kind != cluster.Release || stopped || !core.StopCanWait(groups) {
+	if a.Kind != model.Release || stopped || !core.StopCanWait(groups) {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancelCause(m.Loop.Context())
@@ -40,9 +41,9 @@ func (m *Manager) planPreparation(a cluster.Run, stopped bool, core Core) (prepa
 // clientHolder returns nil for a failover, after which a client that retries by itself is back sooner, and for a stop that
 // has a deadline.
 func (m *Manager) clientHolder(a cluster.Run, stopped bool, core Core) *synhold.Holder {
-	if m.Conf.Ext.HoldClients && (a.Kind == cluster.Acquire && stopped && !a.Taking || a.Kind == cluster.Release && !stopped && core.HasQuorum()) {
+	if m.Conf.Ext.HoldClients && (a.Kind == model.Acquire && stopped && !a.Taking || a.Kind == model.Release && !stopped && core.HasQuorum()) {
 		return &synhold.Holder{IPs: addresses.Exclusive(m.Groups, m.Conf.RunsEverywhere), Logf: m.Log.Infof,
-			Urgent: a.Kind == cluster.Release && !core.StopCanWait(a.Groups)}
+			Urgent: a.Kind == model.Release && !core.StopCanWait(a.Groups)}
 	}
 	return nil
 }

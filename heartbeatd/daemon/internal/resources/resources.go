@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
@@ -29,7 +30,7 @@ import (
 type Deps struct {
 	Conf                  *config.Config
 	Groups                []resource.Group
-	Names                 cluster.GroupNames
+	Names                 model.GroupNames
 	LedgerFile, FrozenDir string
 	Runner                *resource.Runner
 	Announcer             *netaddr.Announcer
@@ -78,7 +79,7 @@ func (m *Manager) Run(a cluster.Run, core Core) {
 	a.Groups = slices.Clone(a.Groups)
 	m.scripts.Expect(a)
 	stopped := m.ledger.Begin(a)
-	if a.Kind != cluster.Restore {
+	if a.Kind != model.Restore {
 		m.SaveLedger()
 	}
 	env := append(ModeEnv(m.Conf, m.ownStatus()), ctl.JobEnv+"="+m.jobMark(a.Job))
@@ -93,14 +94,14 @@ func (m *Manager) Run(a cluster.Run, core Core) {
 		wait()
 		prepare()
 		done := m.scripts.Do(m.Loop.Context(), a, env, stopped, clients)
-		if a.Kind == cluster.Release && len(drbd.Uses(m.Groups...)) > 0 {
+		if a.Kind == model.Release && len(drbd.Uses(m.Groups...)) > 0 {
 			// The message that releases a group must say whether its mirror has taken writes alone.
 			ctx, cancel := context.WithTimeout(m.Loop.Context(), time.Second)
 			m.Mirrors.Refresh(ctx)
 			cancel()
 		}
 		m.Loop.Post(done)
-		if a.Kind == cluster.Acquire {
+		if a.Kind == model.Acquire {
 			m.Mirrors.LookClosely() // The short stop time applies only once the core knows of the promotion.
 		}
 	})
@@ -138,7 +139,7 @@ func (m *Manager) ownStatus() string {
 	if v := m.View(); v != nil {
 		return v.Status
 	}
-	return cluster.StatusUp.String()
+	return model.StatusUp.String()
 }
 
 // Announce repeats the announcements of the groups that run here.

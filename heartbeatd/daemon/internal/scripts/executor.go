@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/daemon/internal/synhold"
@@ -62,10 +63,10 @@ func (e *Executor) Expect(run cluster.Run) {
 }
 
 // Present returns group i without its absent resources, and the index in the line of each resource that is left.
-func (e *Executor) Present(i int, absent []cluster.ResourceAt) (g resource.Group, indices []int) {
+func (e *Executor) Present(i int, absent []model.ResourceAt) (g resource.Group, indices []int) {
 	g.Node = e.Groups[i].Node
 	for at, r := range e.Groups[i].Resources {
-		if !slices.Contains(absent, cluster.ResourceAt{Group: i, Resource: at}) {
+		if !slices.Contains(absent, model.ResourceAt{Group: i, Resource: at}) {
 			g.Resources, indices = append(g.Resources, r), append(indices, at)
 		}
 	}
@@ -86,13 +87,13 @@ func (e *Executor) Do(ctx context.Context, run cluster.Run, env []string, stoppe
 	// The core decides which jobs exclude each other, so the runner's lock is not needed.
 	j := job{e, run, resource.GroupOptions{Env: env, Stopped: stopped, Held: true}, cluster.JobDone{Job: run.Job}, clients}
 	switch {
-	case run.Kind == cluster.Adapt && len(run.Start) == 0:
+	case run.Kind == model.Adapt && len(run.Start) == 0:
 		j.stopLeftovers(ctx)
-	case run.Kind == cluster.Adapt:
+	case run.Kind == model.Adapt:
 		j.complete(ctx, run.Groups[0])
-	case run.Kind == cluster.Restart:
+	case run.Kind == model.Restart:
 		j.restart(ctx, run.Groups[0])
-	case run.Kind == cluster.Restore:
+	case run.Kind == model.Restore:
 		if err := e.Addresses.Restore(ctx, run.Groups[0], env); err != nil {
 			j.done.Failed, j.done.Reason = run.Groups, err.Error()
 		}
@@ -103,7 +104,7 @@ func (e *Executor) Do(ctx context.Context, run cluster.Run, env []string, stoppe
 }
 
 // fail records the first failure of the job.
-func (j *job) fail(kind cluster.JobKind, res resource.GroupResult) {
+func (j *job) fail(kind model.JobKind, res resource.GroupResult) {
 	if j.done.Reason == "" {
 		j.done.Reason, j.done.Exit = failure(kind, res), res.Result.Exit
 	}
@@ -112,7 +113,7 @@ func (j *job) fail(kind cluster.JobKind, res resource.GroupResult) {
 // moveGroups starts or stops the groups in their order.
 func (j *job) moveGroups(ctx context.Context) {
 	move := j.take
-	if j.run.Kind == cluster.Release {
+	if j.run.Kind == model.Release {
 		move = j.give
 	}
 	results, slots := make([]resource.GroupResult, len(j.run.Groups)), make(chan struct{}, max(j.AtOnce, 1))
@@ -132,11 +133,11 @@ func (j *job) moveGroups(ctx context.Context) {
 			j.done.Parts = append(j.done.Parts, cluster.Part{Group: i, From: res.Part})
 		} else if !res.OK {
 			j.done.Failed = append(j.done.Failed, i)
-			if kind := res.Failed.Spec().Kind; j.run.Kind == cluster.Acquire && kind != catalog.Mirror && kind != catalog.VirtualIP && kind != catalog.Route {
+			if kind := res.Failed.Spec().Kind; j.run.Kind == model.Acquire && kind != catalog.Mirror && kind != catalog.VirtualIP && kind != catalog.Route {
 				j.done.Faulty = append(j.done.Faulty, i)
 			}
 		}
-		if j.run.Kind == cluster.Acquire && res.StopFailed {
+		if j.run.Kind == model.Acquire && res.StopFailed {
 			j.done.Stuck = append(j.done.Stuck, i)
 		}
 		if !res.OK {
@@ -169,16 +170,16 @@ func (j *job) take(ctx context.Context, i int) resource.GroupResult {
 	o := j.options // Heartbeat starts groups from rc.d scripts, except in a switchover.
 	o.BelowHarc, o.Keep = !j.run.Direct, slices.Contains(j.run.Keep, i)
 	started := j.clients.Start(ctx, g)
-	res, state := j.Runner.TakeGroup(ctx, g, o), cluster.GroupRunning
+	res, state := j.Runner.TakeGroup(ctx, g, o), model.GroupRunning
 	started(res.OK)
 	if res.Part > 0 {
 		g.Resources, res.Part = g.Resources[:res.Part], indices[res.Part]
 	}
 	switch {
 	case res.StopFailed:
-		state = cluster.GroupStuck
+		state = model.GroupStuck
 	case !res.OK && res.Part == 0:
-		state = cluster.GroupFailed
+		state = model.GroupFailed
 	default:
 		j.Announcer.Keep(addresses.Of(g)...)
 		j.Addresses.Begin(i, g)
@@ -199,9 +200,9 @@ func (j *job) give(ctx context.Context, i int) resource.GroupResult {
 	}
 	j.Addresses.End(i)
 	j.Announcer.Remove(addresses.Of(g)...)
-	res, state := j.Runner.GiveGroup(context.WithoutCancel(ctx), g, o), cluster.GroupStopped
+	res, state := j.Runner.GiveGroup(context.WithoutCancel(ctx), g, o), model.GroupStopped
 	if !res.OK {
-		state = cluster.GroupStuck
+		state = model.GroupStuck
 	}
 	j.Post(cluster.GroupChanged{Group: i, State: state})
 	return res
@@ -222,9 +223,9 @@ func (j *job) restart(ctx context.Context, i int) {
 	if res := j.Runner.RestartGroup(ctx, g, from, j.options); !res.OK {
 		j.done.Failed = j.run.Groups
 		if res.StopFailed {
-			j.fail(cluster.Release, res)
+			j.fail(model.Release, res)
 		}
-		j.fail(cluster.Acquire, res)
+		j.fail(model.Acquire, res)
 	}
 	if len(ips) > 0 {
 		j.Announcer.Add(ips...)
@@ -243,7 +244,7 @@ func (j *job) stopLeftovers(ctx context.Context) {
 	}
 	j.Announcer.Remove(addresses.Of(old)...)
 	if res := j.Runner.GiveGroup(context.WithoutCancel(ctx), old, j.options); !res.OK {
-		j.fail(cluster.Release, res)
+		j.fail(model.Release, res)
 		j.done.Exit = cmp.Or(j.done.Exit, 1)
 		j.Log(resource.Line{Entity: "heartbeat", Level: "ERROR", Text: "resources that were removed from haresources may still run here: " + j.done.Reason})
 	}
@@ -262,10 +263,10 @@ func (j *job) complete(ctx context.Context, i int) {
 	}
 	absent := slices.Clone(j.run.Absent)
 	if res := j.Runner.CompleteGroup(ctx, g, more, j.options); !res.OK {
-		j.fail(cluster.Acquire, res)
+		j.fail(model.Acquire, res)
 		j.done.Failed, j.done.Absent = j.run.Groups, places[res.Part:]
 		for _, at := range j.done.Absent {
-			absent = append(absent, cluster.ResourceAt{Group: i, Resource: at})
+			absent = append(absent, model.ResourceAt{Group: i, Resource: at})
 		}
 	}
 	g, _ = j.Present(i, absent)
@@ -274,9 +275,9 @@ func (j *job) complete(ctx context.Context, i int) {
 }
 
 // failure describes a failed start or stop for the operator.
-func failure(k cluster.JobKind, res resource.GroupResult) string {
+func failure(k model.JobKind, res resource.GroupResult) string {
 	op := "start"
-	if k == cluster.Release {
+	if k == model.Release {
 		op = "stop"
 	}
 	switch {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/daemon/reload"
 	"example.org/classicha.git/heartbeatd/node/state"
@@ -36,12 +37,12 @@ const (
 type Record struct {
 	Held state.Held // It has Groups, Lines and Leftovers.
 	// Unfinished has the groups that are not whole, by key. The value is nil unless the stop has failed.
-	Unfinished map[string]*cluster.SavedStuck
+	Unfinished map[string]*model.SavedStuck
 }
 
 // Parse reads the entries of a ledger, and skips those that it does not understand.
 func Parse(entries []string) Record {
-	r := Record{Unfinished: map[string]*cluster.SavedStuck{}}
+	r := Record{Unfinished: map[string]*model.SavedStuck{}}
 	for _, entry := range entries {
 		var line state.HeldGroup
 		switch f := strings.SplitN(entry, " ", 4); {
@@ -55,7 +56,7 @@ func Parse(entries []string) Record {
 			r.Unfinished[f[1]] = nil
 		case len(f) == 4 && f[0] == entryStopFailed:
 			seconds, _ := strconv.ParseInt(f[2], 10, 40) // A damaged time does not make the stop succeed.
-			r.Unfinished[f[1]] = &cluster.SavedStuck{Group: f[1], Time: time.Unix(seconds, 0), Reason: f[3]}
+			r.Unfinished[f[1]] = &model.SavedStuck{Group: f[1], Time: time.Unix(seconds, 0), Reason: f[3]}
 		}
 	}
 	return r
@@ -78,7 +79,7 @@ func encode(kind string, value any) string {
 }
 
 // NewLedger begins with what the previous incarnation has left.
-func NewLedger(lines []plan.Line, s cluster.Saved, leftovers []plan.Resource) *Ledger {
+func NewLedger(lines []plan.Line, s model.Saved, leftovers []plan.Resource) *Ledger {
 	l := &Ledger{lines: lines, groups: make([]account, len(lines)), jobs: map[uint64]cluster.Run{}}
 	h := reload.Save(lines, s, leftovers)
 	if len(h.Leftovers) > 0 {
@@ -112,14 +113,14 @@ func (l *Ledger) stopFailed(i int, at time.Time, reason string) {
 // Begin enters a job, and reports whether all its groups were stopped.
 func (l *Ledger) Begin(run cluster.Run) (stopped bool) {
 	l.jobs[run.Job] = run
-	if run.Kind == cluster.Restore {
+	if run.Kind == model.Restore {
 		return false
 	}
 	stopped = true
 	for _, i := range run.Groups {
 		stopped = stopped && l.groups[i].line == ""
 		l.groups[i].unfinished = entryUnfinished + " " + l.lines[i].Key()
-		if run.Kind != cluster.Acquire && len(run.Start) == 0 {
+		if run.Kind != model.Acquire && len(run.Start) == 0 {
 			continue
 		}
 		var absent []plan.Absent
@@ -136,18 +137,18 @@ func (l *Ledger) Begin(run cluster.Run) (stopped bool) {
 // End forgets the groups that surely do not run, and notes the stops that have failed for this reason.
 func (l *Ledger) End(now time.Time, done cluster.JobDone, reason string) {
 	run := l.jobs[done.Job]
-	if delete(l.jobs, done.Job); run.Kind == cluster.Restore {
+	if delete(l.jobs, done.Job); run.Kind == model.Restore {
 		return
 	}
-	if run.Kind == cluster.Adapt && len(run.Start) == 0 && done.Exit == 0 {
+	if run.Kind == model.Adapt && len(run.Start) == 0 && done.Exit == 0 {
 		l.leftovers = ""
 	}
 	for _, i := range run.Groups {
 		l.groups[i].unfinished = ""
 		switch failed := slices.Contains(done.Failed, i); {
-		case run.Kind == cluster.Release && failed, slices.Contains(done.Stuck, i):
+		case run.Kind == model.Release && failed, slices.Contains(done.Stuck, i):
 			l.stopFailed(i, now, reason)
-		case run.Kind == cluster.Acquire && failed, run.Kind == cluster.Release:
+		case run.Kind == model.Acquire && failed, run.Kind == model.Release:
 			l.groups[i].line = ""
 		}
 	}
@@ -172,10 +173,10 @@ func (l *Ledger) Entries() (entries []string) {
 
 // Recover returns what a killed daemon has left running, in terms of the present lines. status reports whether some of
 // the resources of a line run or have no answer, and whether all of them run.
-func (r Record) Recover(lines []plan.Line, status func(state.HeldGroup) (some, all bool)) (cluster.Saved, []plan.Resource) {
+func (r Record) Recover(lines []plan.Line, status func(state.HeldGroup) (some, all bool)) (model.Saved, []plan.Resource) {
 	h := r.Held
 	if len(h.Lines) == 0 { // An earlier release has saved only the keys.
-		h.Lines = reload.Save(lines, cluster.Saved{Groups: h.Groups}, nil).Lines
+		h.Lines = reload.Save(lines, model.Saved{Groups: h.Groups}, nil).Lines
 	}
 	for i := range h.Lines {
 		line, all := &h.Lines[i], false

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
 	"example.org/classicha.git/heartbeatd/node/state"
 )
@@ -13,12 +14,12 @@ import (
 // The start script of a killed daemon can still be running. If the next daemon forgot the group, the peer would start it too.
 func TestUnfinishedGroupIsKeptAlthoughNothingRunsYet(t *testing.T) {
 	lines := []plan.Line{{Home: "a", Resources: []plan.Resource{{Word: "db", Script: "db", ID: "1"}}}}
-	ledger := NewLedger(lines, cluster.Saved{}, nil)
-	recovered := func() cluster.Saved {
+	ledger := NewLedger(lines, model.Saved{}, nil)
+	recovered := func() model.Saved {
 		s, _ := Parse(ledger.Entries()).Recover(lines, func(state.HeldGroup) (some, all bool) { return false, false })
 		return s
 	}
-	ledger.Begin(cluster.Run{Job: 1, Kind: cluster.Acquire, Groups: []int{0}})
+	ledger.Begin(cluster.Run{Job: 1, Kind: model.Acquire, Groups: []int{0}})
 	if s := recovered(); !slices.Contains(s.Groups, "db") || !slices.Contains(s.Interrupted, "db") {
 		t.Errorf("during the start, the groups are %q and the interrupted ones %q; want db in both", s.Groups, s.Interrupted)
 	}

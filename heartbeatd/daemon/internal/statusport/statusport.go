@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
@@ -102,7 +103,7 @@ func (p *Port) listen(ctx context.Context) (net.Listener, error) {
 	if node := p.Conf.HA.Node; len(p.Conf.AtNode) > 0 {
 		report := cluster.HostTroubles{Source: "status port"}
 		if err != nil {
-			report.List = []cluster.Trouble{{Kind: "status_port_closed", Subject: node, Text: fmt.Sprintf("a load balancer cannot check %s: %v", node, err)}}
+			report.List = []problem.Trouble{{Kind: "status_port_closed", Subject: node, Text: fmt.Sprintf("a load balancer cannot check %s: %v", node, err)}}
 		}
 		p.Loop.Post(report)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/metrics"
 	"example.org/classicha.git/internal/pace"
@@ -126,7 +127,7 @@ func outdated(v cluster.View, now time.Time) cluster.View {
 	if age <= 2*judgeEvery+time.Duration(v.KeepaliveMS)*time.Millisecond {
 		return v
 	}
-	t := cluster.Trouble{Node: v.Node, Kind: "daemon_hung", Subject: v.Node, Critical: true,
+	t := problem.Trouble{Node: v.Node, Kind: "daemon_hung", Subject: v.Node, Critical: true,
 		Text: fmt.Sprintf("heartbeatd on %s hangs: this status is %s old", v.Node, wording.Age(age))}
 	v.Troubles, v.Warnings = append(slices.Clip(v.Troubles), t), append(slices.Clip(v.Warnings), t.Text)
 	verdict := health.Judge(v, health.History{})

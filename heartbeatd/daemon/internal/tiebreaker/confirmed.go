@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/internal/proc"
 )
@@ -56,7 +56,7 @@ func bootID() string {
 }
 
 // SaveUnwritten carries out cluster.NoteUnwritten.
-func (t *Tiebreaker) SaveUnwritten(u *cluster.Unwritten) {
+func (t *Tiebreaker) SaveUnwritten(u *model.Unwritten) {
 	if t.confirmed == nil {
 		return
 	}
@@ -68,7 +68,7 @@ func (t *Tiebreaker) SaveUnwritten(u *cluster.Unwritten) {
 }
 
 // loadUnwritten reads the note of the previous daemon. If there is none, it allocates the space for one.
-func (t *Tiebreaker) loadUnwritten() *cluster.Unwritten {
+func (t *Tiebreaker) loadUnwritten() *model.Unwritten {
 	if t.confirmed == nil {
 		return nil
 	}
@@ -79,7 +79,7 @@ func (t *Tiebreaker) loadUnwritten() *cluster.Unwritten {
 	return u
 }
 
-func parseUnwritten(note, boot string) *cluster.Unwritten {
+func parseUnwritten(note, boot string) *model.Unwritten {
 	f := strings.SplitN(note, " ", 3)
 	if len(f) < 3 || f[0] != boot {
 		return nil
@@ -89,5 +89,5 @@ func parseUnwritten(note, boot string) *cluster.Unwritten {
 	if err != nil || !ok {
 		return nil
 	}
-	return &cluster.Unwritten{Mind: mind, Harmless: harmless}
+	return &model.Unwritten{Mind: mind, Harmless: harmless}
 }

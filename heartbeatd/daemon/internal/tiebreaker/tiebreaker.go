@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
@@ -85,20 +86,20 @@ func (t *Tiebreaker) previousSettings() config.QuorumLines {
 }
 
 // Rules converts the settings for the core.
-func Rules(q *config.QuorumLines) cluster.Quorum {
+func Rules(q *config.QuorumLines) model.Quorum {
 	switch {
 	case q.Policy == quorum.Ignore:
-		return cluster.Quorum{}
+		return model.Quorum{}
 	case q.Witness == "":
-		return cluster.Quorum{Policy: q.Policy, Time: q.Time}
+		return model.Quorum{Policy: q.Policy, Time: q.Time}
 	case q.HasBucket():
-		return cluster.Quorum{Policy: q.Policy, Time: q.Time, Witness: q.WitnessAddr(), Poll: bucket.Poll}
+		return model.Quorum{Policy: q.Policy, Time: q.Time, Witness: q.WitnessAddr(), Poll: bucket.Poll}
 	}
-	return cluster.Quorum{Policy: q.Policy, Time: q.Time, Witness: strings.ToLower(q.WitnessAddr())}
+	return model.Quorum{Policy: q.Policy, Time: q.Time, Witness: strings.ToLower(q.WitnessAddr())}
 }
 
 // Start adds the settings in force and the persisted vote to the core's configuration, and starts the client.
-func (t *Tiebreaker) Start(core *cluster.Config) error {
+func (t *Tiebreaker) Start(core *model.Config) error {
 	t.generation, t.host, t.keys = core.Generation, core.Host, core.Keys
 	if was := Rules(&t.settings); !was.SameLines(core.Quorum) {
 		next := core.Quorum

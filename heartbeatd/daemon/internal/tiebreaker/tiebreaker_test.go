@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
 	"example.org/classicha.git/heartbeatd/daemon/internal/packetloss"
@@ -15,7 +16,7 @@ import (
 )
 
 // start returns a started Tiebreaker with its files in dir, and the core's configuration.
-func start(t *testing.T, dir, haext string, inPlace bool) (*Tiebreaker, cluster.Config) {
+func start(t *testing.T, dir, haext string, inPlace bool) (*Tiebreaker, model.Config) {
 	t.Helper()
 	ext, found := config.ParseExt("haext.cf", []byte(haext))
 	if found.Refused() {
@@ -28,7 +29,7 @@ func start(t *testing.T, dir, haext string, inPlace bool) (*Tiebreaker, cluster.
 		InPlace: inPlace, Loop: l, Files: statefile.New(l, log, hlog.NewLimiter(log, time.Hour)), Log: log,
 	})
 	t.Cleanup(func() { l.Wait(); l.Stop(); b.Close(); log.Close() })
-	core := cluster.Config{Quorum: Rules(&ext.Quorum)}
+	core := model.Config{Quorum: Rules(&ext.Quorum)}
 	b.LoadSettings()
 	if err := b.Start(&core); err != nil {
 		t.Fatal(err)

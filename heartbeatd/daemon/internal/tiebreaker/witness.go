@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/network/resolve"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
@@ -34,26 +35,26 @@ func (t *Tiebreaker) SetKeys(keys *message.Keys) {
 
 // CheckName returns a report when the witness's name ceases or begins to resolve.
 func (t *Tiebreaker) CheckName() (report cluster.HostTroubles, changed bool) {
-	problem, host := "", t.witnessHost
+	failure, host := "", t.witnessHost
 	if t.stopClient != nil {
-		problem = resolve.Default.Problem(host)
+		failure = resolve.Default.Problem(host)
 	}
 	switch {
-	case problem == "":
+	case failure == "":
 	case len(resolve.Default.Known("ip", host)) > 0:
-		problem += "; known addresses are used until heartbeat stops"
+		failure += "; known addresses are used until heartbeat stops"
 	default:
-		problem += "; no address is known, so it cannot be reached"
+		failure += "; no address is known, so it cannot be reached"
 	}
-	if problem == t.unresolved {
+	if failure == t.unresolved {
 		return report, false
 	}
-	t.unresolved = problem
+	t.unresolved = failure
 	report = cluster.HostTroubles{Source: "witness name"}
-	if problem != "" {
-		text := fmt.Sprintf("%s cannot resolve the witness %s: %s; repair DNS or use /etc/hosts", t.Conf.HA.Node, host, problem)
+	if failure != "" {
+		text := fmt.Sprintf("%s cannot resolve the witness %s: %s; repair DNS or use /etc/hosts", t.Conf.HA.Node, host, failure)
 		t.Log.Warnf("%s", text)
-		report.List = []cluster.Trouble{{Kind: "witness_name_unresolved", Subject: t.settings.Witness, Text: text}}
+		report.List = []problem.Trouble{{Kind: "witness_name_unresolved", Subject: t.settings.Witness, Text: text}}
 	}
 	return report, true
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/metrics"
 	"example.org/classicha.git/heartbeatd/status/overview"
@@ -87,10 +88,10 @@ func TestPageHasNoOutputOfAProgram(t *testing.T) {
 		ofOlderPeer := problem.Trouble{Node: "serv-a", Kind: kind, Subject: "drbddisk::r1", Text: parts.Text}
 		for _, trouble := range []problem.Trouble{parts, ofOlderPeer} {
 			v := samples.All["failed-start"]()
-			v.Groups[1].Reason, v.Failures = secret, []cluster.FailureView{{Time: v.Now, Reason: secret}}
+			v.Groups[1].Reason, v.Failures = secret, []model.FailureView{{Time: v.Now, Reason: secret}}
 			var journal overview.Journal
 			journal.See(v)
-			v.Troubles = []cluster.Trouble{cluster.Trouble(trouble)}
+			v.Troubles = []problem.Trouble{problem.Trouble(trouble)}
 			status := journal.See(v)
 			text, err := HTML(status, journal.Events, Options{})
 			if err != nil || strings.Contains(string(text)+metrics.Text(v, strings.ToLower), secret) {

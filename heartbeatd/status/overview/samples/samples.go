@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 )
 
@@ -30,9 +32,9 @@ func Healthy() cluster.View {
 		Quorum: &cluster.QuorumView{Have: true, Witness: &cluster.WitnessView{Host: "192.0.2.101", Status: "up", Baton: "free"}}}
 	add := func(name, mirror, ip, owner string) {
 		key := "drbddisk::" + mirror
-		v.Groups = append(v.Groups, cluster.GroupView{Key: key, Name: name, Home: owner, Owner: owner, State: "running", Check: cluster.CheckPassed,
+		v.Groups = append(v.Groups, cluster.GroupView{Key: key, Name: name, Home: owner, Owner: owner, State: "running", Check: model.CheckPassed,
 			Resources: []string{key, "IPaddr2::" + ip + "/24", name}})
-		v.Mirrors = append(v.Mirrors, cluster.MirrorView{Group: key, Name: mirror, Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"})
+		v.Mirrors = append(v.Mirrors, model.MirrorView{Group: key, Name: mirror, Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"})
 	}
 	add("postgresql", "r0", "192.0.2.10", "serv-a")
 	add("mariadb", "r1", "192.0.2.20", "serv-b")
@@ -48,7 +50,7 @@ func DeadNode() cluster.View {
 	for i := range v.Mirrors {
 		m := &v.Mirrors[i]
 		m.Connection, m.PeerDisk = "WFConnection", "DUnknown"
-		v.Troubles = append(v.Troubles, cluster.Trouble{Node: v.Node, Kind: cluster.KindMirrorDisconnected, Subject: m.Name, Text: m.String()})
+		v.Troubles = append(v.Troubles, problem.Trouble{Node: v.Node, Kind: model.KindMirrorDisconnected, Subject: m.Name, Text: m.String()})
 	}
 	return v
 }
@@ -56,17 +58,17 @@ func DeadNode() cluster.View {
 // Blocked is the pair when serv-a has lost its power together with its BMC.
 func Blocked() cluster.View {
 	v := DeadNode()
-	v.Nodes[0].Reset, v.Mirrors[1].Suspended = false, cluster.SuspendedFencing
+	v.Nodes[0].Reset, v.Mirrors[1].Suspended = false, model.SuspendedFencing
 	g := &v.Groups[0]
 	g.Owner, g.State = "", "stopped"
 	g.NotStarted = &cluster.NotStartedView{Reason: "fence_failed", Peer: "serv-a", Text: "serv-a may still run it and could not be fenced; fencing is being retried"}
-	g.DataLoss = cluster.DataLoss{Answer: "unknown", Text: "serv-a may have written to r0 alone, so acknowledged writes since about 2026-01-02 03:03:20 UTC may be lost"}
+	g.DataLoss = model.DataLoss{Answer: "unknown", Text: "serv-a may have written to r0 alone, so acknowledged writes since about 2026-01-02 03:03:20 UTC may be lost"}
 	v.Nodes[0].Override = &cluster.Override{Commands: []string{"hb_takeover --off serv-a"}, DataLoss: g.DataLoss}
 	v.Warn(health.KindFencePending, "serv-a", "node serv-a cannot be fenced (STONITH), so the failover waits")
 	v.Troubles = append(v.Troubles,
-		cluster.Trouble{Node: v.Node, Kind: cluster.KindMirrorSuspended, Subject: "r1", Critical: true,
+		problem.Trouble{Node: v.Node, Kind: model.KindMirrorSuspended, Subject: "r1", Critical: true,
 			Text: "I/O on r1 is suspended on serv-b until the peer is fenced"},
-		cluster.Trouble{Node: v.Node, Kind: "fence_device_failed", Subject: "fence_ipmilan for serv-a",
+		problem.Trouble{Node: v.Node, Kind: "fence_device_failed", Subject: "fence_ipmilan for serv-a",
 			Fact: "STONITH device fence_ipmilan for serv-a FAILED: ", Output: "Connection timed out",
 			Text: "STONITH device fence_ipmilan for serv-a FAILED: Connection timed out; run hb check --fence on serv-b"})
 	return v
@@ -77,7 +79,7 @@ func Resync() cluster.View {
 	v := Healthy()
 	m := &v.Mirrors[0]
 	v.Groups[0].Owner, m.Connection, m.PeerDisk, m.Percent = "serv-b", "SyncSource", "Inconsistent", 62.5
-	v.Troubles = []cluster.Trouble{{Node: v.Node, Kind: cluster.KindMirrorResync, Subject: m.Name, Text: m.String()}}
+	v.Troubles = []problem.Trouble{{Node: v.Node, Kind: model.KindMirrorResync, Subject: m.Name, Text: m.String()}}
 	return v
 }
 
@@ -85,8 +87,8 @@ func splitBrain() cluster.View {
 	v := Healthy()
 	m := &v.Mirrors[1]
 	m.Connection, m.PeerDisk, m.SplitBrain = "StandAlone", "DUnknown", true
-	v.Troubles = []cluster.Trouble{{Node: v.Node, Kind: cluster.KindMirrorDisconnected, Subject: m.Name, Text: m.String()},
-		{Node: v.Node, Kind: cluster.KindMirrorSplitBrain, Subject: m.Name, Critical: true,
+	v.Troubles = []problem.Trouble{{Node: v.Node, Kind: model.KindMirrorDisconnected, Subject: m.Name, Text: m.String()},
+		{Node: v.Node, Kind: model.KindMirrorSplitBrain, Subject: m.Name, Critical: true,
 			Fact: "mirror r1 has a split brain: both copies have changed",
 			Text: `mirror r1 has a split brain: both copies have changed (run "drbdadm split-brain r1")`}}
 	return v
@@ -96,8 +98,8 @@ func failedDisk() cluster.View {
 	v := Healthy()
 	m := &v.Mirrors[0]
 	m.PeerDisk = "Diskless"
-	v.Troubles = []cluster.Trouble{{Node: "serv-a", Kind: cluster.KindMirrorDiskFailed, Subject: m.Name, Text: m.String()},
-		{Node: "serv-a", Kind: cluster.KindSlowCopy, Subject: m.Name, Text: "mirror r0 on serv-a: the disk sdb has I/O errors"}}
+	v.Troubles = []problem.Trouble{{Node: "serv-a", Kind: model.KindMirrorDiskFailed, Subject: m.Name, Text: m.String()},
+		{Node: "serv-a", Kind: model.KindSlowCopy, Subject: m.Name, Text: "mirror r0 on serv-a: the disk sdb has I/O errors"}}
 	return v
 }
 
@@ -172,11 +174,11 @@ func proved() cluster.View {
 func fullMirror() cluster.View {
 	v := proved()
 	g := &v.Groups[0]
-	g.Check = cluster.CheckRetrying
+	g.Check = model.CheckRetrying
 	g.Proofs[0] = cluster.ProofView{Name: "service", State: "failed", Text: "the service's check does not pass"}
 	g.Proofs[1] = cluster.ProofView{Name: "reachable", State: "off", Text: "no TCP port on a virtual IP is known"}
 	g.Proofs[2] = cluster.ProofView{Name: "storage", State: "failed", Text: "it cannot store data", Mounts: g.Proofs[2].Mounts}
-	v.Troubles = []cluster.Trouble{{Node: "serv-a", Kind: "storage_full", Subject: "/var/lib/postgresql", Critical: true,
+	v.Troubles = []problem.Trouble{{Node: "serv-a", Kind: "storage_full", Subject: "/var/lib/postgresql", Critical: true,
 		Text: "the file system /var/lib/postgresql on serv-a is full: it has no space left"}}
 	return v
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/overview"
 	"example.org/classicha.git/heartbeatd/status/overview/samples"
@@ -35,7 +36,7 @@ func TestCommonFailures(t *testing.T) {
 func TestManyProblemsAreShortenedUnlessFull(t *testing.T) {
 	v := samples.Blocked()
 	for i := range 20 {
-		v.Troubles = append(v.Troubles, cluster.Trouble{Kind: "new_kind", Subject: fmt.Sprint(i), Text: strings.Repeat("long \x1b[2J ", 20) + "END"})
+		v.Troubles = append(v.Troubles, problem.Trouble{Kind: "new_kind", Subject: fmt.Sprint(i), Text: strings.Repeat("long \x1b[2J ", 20) + "END"})
 	}
 	short := checkFits(t, Lines(overview.Of(v), Options{Width: 80}))
 	full := screen.Encode(Lines(overview.Of(v), Options{Width: 80, Full: true}), 0, false)

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/lostaddr"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // This file chooses a group whose monitored virtual IP has lost carrier for a failover, and explains why when it
@@ -117,11 +117,11 @@ func (t *Tracker) settled(node, g int) bool {
 
 // Troubles lists the groups that clients cannot reach on this node, then the interfaces that keep this node from
 // taking a group.
-func (t *Tracker) Troubles() (list []model.Trouble) {
+func (t *Tracker) Troubles() (list []problem.Trouble) {
 	if len(t.lost) == 0 {
 		return nil
 	}
-	var standby []model.Trouble
+	var standby []problem.Trouble
 	for g, group := range t.Groups {
 		if lost := t.unreachable(g); len(lost) > 0 {
 			var addresses []string
@@ -129,14 +129,14 @@ func (t *Tracker) Troubles() (list []model.Trouble) {
 				addresses = append(addresses, a.Address)
 			}
 			text := fmt.Sprintf("address %s is gone from %s: %s (no carrier on %s; %s)",
-				model.OfGroup(strings.Join(addresses, " and "), group.Label()), t.Node(), lostaddr.PlaceDown, lost[0].Interface, cmp.Or(t.obstacle(g), "a failover is pending"))
-			list = append(list, model.Trouble{Kind: "carrier_lost", Subject: group.Key, Critical: true, Text: text})
+				model.OfGroup(strings.Join(addresses, " and "), group.Label()), t.Node(), model.PlaceDown, lost[0].Interface, cmp.Or(t.obstacle(g), "a failover is pending"))
+			list = append(list, problem.Trouble{Kind: "carrier_lost", Subject: group.Key, Critical: true, Text: text})
 		}
 		if t.lost[g] == nil || t.cluster.Running(g) || !t.cluster.Allowed(t.Self, g) {
 			continue
 		}
 		for _, a := range t.lost[g].addresses {
-			if warning := a.standbyTrouble(t.Node()); !slices.ContainsFunc(standby, func(o model.Trouble) bool { return o.Subject == warning.Subject }) {
+			if warning := standbyTrouble(a, t.Node()); !slices.ContainsFunc(standby, func(o problem.Trouble) bool { return o.Subject == warning.Subject }) {
 				standby = append(standby, warning)
 			}
 		}
@@ -144,8 +144,8 @@ func (t *Tracker) Troubles() (list []model.Trouble) {
 	return append(list, standby...)
 }
 
-func (a LostCarrier) standbyTrouble(node string) model.Trouble {
-	t := model.Trouble{Kind: "standby_no_carrier", Subject: cmp.Or(a.Interface, a.Address)}
+func standbyTrouble(a model.LostCarrier, node string) problem.Trouble {
+	t := problem.Trouble{Kind: "standby_no_carrier", Subject: cmp.Or(a.Interface, a.Address)}
 	what := "virtual IP"
 	if a.Resource == noResource {
 		what = "address"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
@@ -28,13 +28,6 @@ const (
 
 // noResource is the Resource of an announced address that is not a virtual IP. Every monitor of its group covers it.
 const noResource = -1
-
-// LostCarrier is a virtual IP or an announced address whose interface has no carrier, is down or does not exist.
-type LostCarrier struct {
-	Group, Resource int // indices in the groups and in the resources of that group; -1 if it is not a resource
-	Address         string
-	Interface       string // "" if no interface has a network for the address
-}
 
 // Cluster is what a Tracker can find out.
 type Cluster interface {
@@ -87,7 +80,7 @@ type nodeCarrier struct {
 
 // loss lasts from the moment that a group loses carrier on this node until all its interfaces have it again.
 type loss struct {
-	addresses []LostCarrier
+	addresses []model.LostCarrier
 	monitors  []monitor.Rule // of those addresses
 	since     time.Time
 	earlier   time.Duration // how long carrier was missing in the losses just before this one
@@ -105,7 +98,7 @@ const flapMemory = 2 * Settle
 
 // has reports whether a resource is a virtual IP on a known interface without carrier.
 func (l *loss) has(resource int) bool {
-	return slices.ContainsFunc(l.addresses, func(a LostCarrier) bool { return a.Resource == resource && a.Interface != "" })
+	return slices.ContainsFunc(l.addresses, func(a model.LostCarrier) bool { return a.Resource == resource && a.Interface != "" })
 }
 
 // New returns a Tracker that knows nothing yet.
@@ -114,7 +107,7 @@ func New(layout *model.Layout, keepalive time.Duration, cluster Cluster, log mod
 }
 
 // Set replaces what lacks carrier on this node: virtual IPs, heartbeat links, and the replication of groups.
-func (t *Tracker) Set(addresses []LostCarrier, links []string, replication []int) {
+func (t *Tracker) Set(addresses []model.LostCarrier, links []string, replication []int) {
 	letters := []byte(strings.Repeat(string(up), len(t.Groups)))
 	lost := map[int]*loss{}
 	for _, a := range addresses {
@@ -207,7 +200,7 @@ func (t *Tracker) LinkDown(name string) bool { return slices.Contains(t.links, n
 
 // unreachable returns the virtual IPs of a running group that clients cannot reach. It omits those without a known
 // interface: their script has started them, so it has put them somewhere that we do not know.
-func (t *Tracker) unreachable(g int) (list []LostCarrier) {
+func (t *Tracker) unreachable(g int) (list []model.LostCarrier) {
 	if l := t.lost[g]; l != nil && t.cluster.Running(g) {
 		for _, a := range l.addresses {
 			if a.Interface != "" {

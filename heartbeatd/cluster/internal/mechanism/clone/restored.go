@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -72,11 +72,11 @@ func (d *Detector) catchUp(node int, m *message.Message) {
 }
 
 // RestoredTroubles reports each node that is ignored because its generation has gone back.
-func (d *Detector) RestoredTroubles() (list []model.Trouble) {
+func (d *Detector) RestoredTroubles() (list []problem.Trouble) {
 	add := func(node, peer int, above uint64) {
 		text := fmt.Sprintf("%s ignores %s, whose generation went back (restored backup?); stop heartbeat there, write %d into its /var/lib/heartbeat/hb_generation, and start it",
 			d.Nodes[peer], d.Nodes[node], above)
-		list = append(list, model.Trouble{Kind: "generation_behind", Subject: d.Nodes[node], Text: text})
+		list = append(list, problem.Trouble{Kind: "generation_behind", Subject: d.Nodes[node], Text: text})
 	}
 	if d.recent(d.behind.at) {
 		add(d.Self, d.behind.peer, d.behind.above)

@@ -3,7 +3,7 @@ package clone
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // KindDuplicate is the kind of the troubles about a name that two machines use. The subject is the name.
@@ -20,7 +20,7 @@ func (c *claimant) place() string {
 }
 
 // Troubles reports each name that is used by two machines.
-func (d *Detector) Troubles() (list []model.Trouble) {
+func (d *Detector) Troubles() (list []problem.Trouble) {
 	for node := range d.names {
 		for _, c := range d.names[node].list {
 			if t := d.trouble(node, c); t.Text != "" && !slices.Contains(list, t) {
@@ -31,8 +31,8 @@ func (d *Detector) Troubles() (list []model.Trouble) {
 	return list
 }
 
-func (d *Detector) trouble(node int, c *claimant) model.Trouble {
-	t := model.Trouble{Kind: KindDuplicate, Subject: d.Nodes[node]}
+func (d *Detector) trouble(node int, c *claimant) problem.Trouble {
+	t := problem.Trouble{Kind: KindDuplicate, Subject: d.Nodes[node]}
 	second := "a second machine" + c.place() + " uses the node name " + t.Subject
 	firstAlive := node == d.Self || d.cluster.Incarnation(node).Alive
 	switch proved := d.recent(c.answeredAt); {

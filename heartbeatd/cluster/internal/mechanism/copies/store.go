@@ -5,23 +5,21 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
-
-// Records holds the record of each DRBD resource.
-type Records = map[string]arbiter.Record
 
 const retryWrite = 500 * time.Millisecond
 
 // store follows the writes of hb_copies.
 type store struct {
-	stored  Records // The disk certainly holds these records.
-	writing Records // It is nil while no write runs.
+	stored  model.CopyRecords // The disk certainly holds these records.
+	writing model.CopyRecords // It is nil while no write runs.
 	retryAt time.Time
 	testAt  time.Time // TestDisk does nothing before this time.
 }
 
 // begin starts a write of the records. Written must follow.
-func (s *store) begin(records Records) Records {
+func (s *store) begin(records model.CopyRecords) model.CopyRecords {
 	s.writing = records
 	// A write that fails or hangs may reach the disk all the same.
 	maps.DeleteFunc(s.stored, func(name string, r arbiter.Record) bool { return records[name] != r })

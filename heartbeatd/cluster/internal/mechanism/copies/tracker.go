@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Mirror is one DRBD resource.
@@ -59,7 +60,7 @@ type Tracker struct {
 }
 
 // New returns the Tracker of a daemon that has found these records on disk.
-func New(now time.Time, generation uint64, lease time.Duration, records Records) *Tracker {
+func New(now time.Time, generation uint64, lease time.Duration, records model.CopyRecords) *Tracker {
 	// What the daemon has read may only be in the page cache, so it is written again before the peer relies on it.
 	t := &Tracker{generation: generation, started: now, lease: lease, store: store{retryAt: now}}
 	for _, name := range slices.Sorted(maps.Keys(records)) {
@@ -106,7 +107,7 @@ func (t *Tracker) Observe(now time.Time, list mirror.List) {
 		}
 		m.Diskless = volumes.Diskless()
 		m.Observe(now, disk, volumes.Primary())
-		m.vouched = m.Primary || len(volumes) > 0 && !slices.ContainsFunc(volumes, func(v mirror.MirrorView) bool { return !v.Connected() })
+		m.vouched = m.Primary || len(volumes) > 0 && !slices.ContainsFunc(volumes, func(v model.MirrorView) bool { return !v.Connected() })
 		if m.vouched && m.Record == arbiter.Reverted {
 			m.Record = arbiter.Unrecorded
 		}
@@ -274,11 +275,11 @@ func (t *Tracker) Stored() bool {
 }
 
 // NextWrite returns the records if they must be written now. Written must follow.
-func (t *Tracker) NextWrite(now time.Time) (Records, bool) {
+func (t *Tracker) NextWrite(now time.Time) (model.CopyRecords, bool) {
 	if t.writing != nil || now.Before(t.retryAt) || t.Stored() {
 		return nil, false
 	}
-	records := Records{}
+	records := model.CopyRecords{}
 	for _, m := range t.Mirrors {
 		if r := m.record(); r != arbiter.Unrecorded {
 			records[m.Name] = r

@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // UseField reports the copies that a node has used without their peers. docs/specs/arbitration.md has its format.
@@ -60,7 +61,7 @@ type Uses struct {
 }
 
 // NewUses returns the state of a daemon that has found these records on disk.
-func NewUses(records Records) *Uses {
+func NewUses(records model.CopyRecords) *Uses {
 	u := &Uses{store: store{stored: maps.Clone(records)}}
 	for _, name := range slices.Sorted(maps.Keys(records)) {
 		m := u.mirror(name)
@@ -92,21 +93,21 @@ func (u *Uses) Observe(now time.Time, list mirror.List) {
 }
 
 func (m *Used) observe(now time.Time, volumes mirror.List) {
-	some := func(f func(v mirror.MirrorView) bool) bool { return slices.ContainsFunc(volumes, f) }
-	if len(volumes) == 0 || some(func(v mirror.MirrorView) bool { return v.Problem != "" }) {
+	some := func(f func(v model.MirrorView) bool) bool { return slices.ContainsFunc(volumes, f) }
+	if len(volumes) == 0 || some(func(v model.MirrorView) bool { return v.Problem != "" }) {
 		m.contact, m.ApartAt = unread, time.Time{}
 		return
 	}
 	wasPrimary := m.Own.Primary
 	m.Own.Primary, m.diskless, m.writes = volumes.Primary(), volumes.Diskless(), false
 	switch {
-	case !some(mirror.MirrorView.Connected):
+	case !some(model.MirrorView.Connected):
 		if m.contact != apart {
 			m.contact, m.ApartAt = apart, now
 		}
 		m.wasActive = m.wasActive || wasPrimary || m.Own.Primary
-		m.writes = (wasPrimary || m.Own.Primary) && volumes.Promotable() && !some(mirror.MirrorView.AwaitsFencing)
-	case some(func(v mirror.MirrorView) bool { return v.PeerDisk == "Diskless" || v.PeerDisk == "Failed" }), m.diskless && m.Own.Use > arbiter.Unused:
+		m.writes = (wasPrimary || m.Own.Primary) && volumes.Promotable() && !some(model.MirrorView.AwaitsFencing)
+	case some(func(v model.MirrorView) bool { return v.PeerDisk == "Diskless" || v.PeerDisk == "Failed" }), m.diskless && m.Own.Use > arbiter.Unused:
 		m.contact, m.ApartAt = unread, time.Time{}
 	case m.contact < met:
 		*m = Used{Name: m.Name, Group: m.Group, Own: arbiter.UseReport{Primary: m.Own.Primary}, contact: met}
@@ -249,8 +250,8 @@ func (u *Uses) PeerGone() {
 }
 
 // NextWrite returns the records if they must be written now. Written must follow.
-func (u *Uses) NextWrite(now time.Time) (Records, bool) {
-	records := Records{}
+func (u *Uses) NextWrite(now time.Time) (model.CopyRecords, bool) {
+	records := model.CopyRecords{}
 	for _, m := range u.Mirrors {
 		if m.Stale() {
 			records[m.Name] = arbiter.Stale

@@ -6,9 +6,10 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
-func disconnectedStandby(now time.Time, records Records) (*Uses, *Used) {
+func disconnectedStandby(now time.Time, records model.CopyRecords) (*Uses, *Used) {
 	u := NewUses(records)
 	u.Observe(now, mirror.List{{Name: "r0", Group: "g", Connection: "WFConnection", Disk: "UpToDate", PeerDisk: "DUnknown"}})
 	return u, u.Mirrors[0]
@@ -32,7 +33,7 @@ func TestStandbyOfHeartbeatJudgesItself(t *testing.T) {
 
 func TestClientDuringTheStopDoesNotSaveTheLoser(t *testing.T) {
 	now := time.Unix(1000, 0)
-	u, m := disconnectedStandby(now, Records{"r0": arbiter.WroteAlone})
+	u, m := disconnectedStandby(now, model.CopyRecords{"r0": arbiter.WroteAlone})
 	u.Receive("1 20r0")
 	m.GiveWay()
 	m.ClientArrived(now)
@@ -44,7 +45,7 @@ func TestClientDuringTheStopDoesNotSaveTheLoser(t *testing.T) {
 
 func TestAStopInThePartitionKeepsTheClients(t *testing.T) {
 	now := time.Unix(1000, 0)
-	u, m := disconnectedStandby(now, Records{"r0": arbiter.WroteAlone})
+	u, m := disconnectedStandby(now, model.CopyRecords{"r0": arbiter.WroteAlone})
 	m.ClientArrived(now)
 	m.Grow(Surroundings{Now: now, Keepalive: time.Second})
 	if u.Receive("1 21r0"); m.Barred() {

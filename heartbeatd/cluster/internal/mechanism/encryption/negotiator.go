@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/heartbeatd/wire/seal"
 )
@@ -127,15 +128,15 @@ func (e *Negotiator) Undecryptable(sender, link string) {
 }
 
 // Troubles reports heartbeats that are in clear text or cannot be decrypted.
-func (e *Negotiator) Troubles() (list []model.Trouble) {
+func (e *Negotiator) Troubles() (list []problem.Trouble) {
 	now := e.facts.Now()
 	for _, p := range e.peers.Problems(now) {
-		list = append(list, model.Trouble{Kind: "not_encrypted", Subject: p.Peer, Text: p.Text, Critical: p.Critical})
+		list = append(list, problem.Trouble{Kind: "not_encrypted", Subject: p.Peer, Text: p.Text, Critical: p.Critical})
 	}
 	// While all peers are heard, such packets come from another cluster on the same network.
 	recent := !e.unreadableAt.IsZero() && now.Sub(e.unreadableAt) < e.cfg.Deadtime
 	if recent && slices.ContainsFunc(e.layout.Others, e.facts.Dead) {
-		list = append(list, model.Trouble{Kind: "cannot_decrypt", Subject: e.layout.Node(), Text: e.unreadable})
+		list = append(list, problem.Trouble{Kind: "cannot_decrypt", Subject: e.layout.Node(), Text: e.unreadable})
 	}
 	return list
 }

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Log writes log lines and counts events.

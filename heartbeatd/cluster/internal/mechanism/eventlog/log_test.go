@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 func TestAFloodOfKeysDoesNotSilenceTheLogForever(t *testing.T) {

@@ -4,27 +4,10 @@ package failedops
 
 import (
 	"slices"
-	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
-
-// FailureView is the last failure of a group or of a monitored resource on a node, while it counts.
-type FailureView struct {
-	Time     time.Time `json:"time,omitzero"` // zero if another node could not start or stop a group; only it knows when and why
-	Node     string    `json:"node"`
-	Group    string    `json:"group"`
-	Resource string    `json:"resource"` // its word in haresources; "": the reason names it
-	Op       string    `json:"op"`       // start, stop, monitor
-	Reason   string    `json:"reason"`
-}
-
-// SavedStuck is a failed start or stop that a daemon hands over when it restarts in place.
-type SavedStuck struct {
-	Group  string // its key
-	Time   time.Time
-	Reason string
-}
 
 // Cluster is what a Record can find out.
 type Cluster interface {
@@ -37,14 +20,14 @@ type Cluster interface {
 	Barred(group int) bool
 	Alive(node int) bool
 	// Reported returns the troubles in the last report of a node.
-	Reported(node int) []model.Trouble
+	Reported(node int) []problem.Trouble
 }
 
 // Output is what a Record can do.
 type Output interface {
 	model.Logger
 	// DropReported hides troubles of a node until its next report.
-	DropReported(node int, matches func(model.Trouble) bool)
+	DropReported(node int, matches func(problem.Trouble) bool)
 }
 
 // Record holds the last failed start and stop of each group on this node, and the failed stops of the peers.
@@ -53,14 +36,14 @@ type Record struct {
 	cluster Cluster
 	out     Output
 
-	starts, stops []*SavedStuck // by group; nil if the last one succeeded
-	unstopped     [][]int       // by node: the groups whose stop has failed there
+	starts, stops []*model.SavedStuck // by group; nil if the last one succeeded
+	unstopped     [][]int             // by node: the groups whose stop has failed there
 }
 
 // New returns an empty Record.
 func New(layout *model.Layout, cluster Cluster, out Output) *Record {
 	return &Record{Layout: layout, cluster: cluster, out: out, unstopped: make([][]int, len(layout.Nodes)),
-		starts: make([]*SavedStuck, len(layout.Groups)), stops: make([]*SavedStuck, len(layout.Groups))}
+		starts: make([]*model.SavedStuck, len(layout.Groups)), stops: make([]*model.SavedStuck, len(layout.Groups))}
 }
 
 // meant reports whether the operator means a resource of group g.
@@ -69,12 +52,12 @@ func (r *Record) meant(typed string, g int) bool {
 }
 
 // reports reports whether a live peer has reported a trouble that matches.
-func (r *Record) reports(node int, matches func(model.Trouble) bool) bool {
+func (r *Record) reports(node int, matches func(problem.Trouble) bool) bool {
 	return r.cluster.Alive(node) && slices.ContainsFunc(r.cluster.Reported(node), matches)
 }
 
-func (r *Record) view(op string, f *SavedStuck) FailureView {
-	return FailureView{Time: f.Time, Node: r.Node(), Group: f.Group, Op: op, Reason: f.Reason}
+func (r *Record) view(op string, f *model.SavedStuck) model.FailureView {
+	return model.FailureView{Time: f.Time, Node: r.Node(), Group: f.Group, Op: op, Reason: f.Reason}
 }
 
 func (r *Record) forgotten(node, g int) model.Forgotten {

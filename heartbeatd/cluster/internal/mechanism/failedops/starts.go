@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
@@ -16,7 +16,7 @@ const KindLastStartFailed = "last_start_failed"
 
 // StartFailed records that group g could not be started, or only in part.
 func (r *Record) StartFailed(now time.Time, g int, reason string) {
-	r.starts[g] = &SavedStuck{Group: r.Groups[g].Key, Time: now, Reason: reason}
+	r.starts[g] = &model.SavedStuck{Group: r.Groups[g].Key, Time: now, Reason: reason}
 }
 
 // Started records that all of group g has been started.
@@ -31,7 +31,7 @@ func (r *Record) warnsOfStart(g int) bool {
 }
 
 // StartTroubles returns the warnings about failed starts on this node.
-func (r *Record) StartTroubles() (list []model.Trouble) {
+func (r *Record) StartTroubles() (list []problem.Trouble) {
 	for g, f := range r.starts {
 		if r.warnsOfStart(g) {
 			list = append(list, r.NoFailover(KindLastStartFailed, g, f.Reason).Advise(problem.InBrackets, "fix that, then run hb cleanup"))
@@ -41,8 +41,8 @@ func (r *Record) StartTroubles() (list []model.Trouble) {
 }
 
 // isStartOf matches a peer's warning about group g.
-func (r *Record) isStartOf(g int) func(model.Trouble) bool {
-	return func(t model.Trouble) bool {
+func (r *Record) isStartOf(g int) func(problem.Trouble) bool {
+	return func(t problem.Trouble) bool {
 		return t.Kind == KindLastStartFailed && t.Subject == model.OneField(r.Groups[g].Key)
 	}
 }
@@ -58,9 +58,9 @@ func (r *Record) PeerWithFailedStart(g int) (name string, ok bool) {
 }
 
 // AddStarts adds the failed starts of all nodes that the list lacks.
-func (r *Record) AddStarts(list []FailureView) []FailureView {
-	add := func(f FailureView) {
-		if !slices.ContainsFunc(list, func(o FailureView) bool { return o.Node == f.Node && o.Group == f.Group && o.Op == f.Op }) {
+func (r *Record) AddStarts(list []model.FailureView) []model.FailureView {
+	add := func(f model.FailureView) {
+		if !slices.ContainsFunc(list, func(o model.FailureView) bool { return o.Node == f.Node && o.Group == f.Group && o.Op == f.Op }) {
 			list = append(list, f)
 		}
 	}
@@ -70,7 +70,7 @@ func (r *Record) AddStarts(list []FailureView) []FailureView {
 		}
 		for _, node := range r.Others {
 			if r.reports(node, r.isStartOf(g)) {
-				add(FailureView{Node: r.Nodes[node], Group: r.Groups[g].Key, Op: "start"})
+				add(model.FailureView{Node: r.Nodes[node], Group: r.Groups[g].Key, Op: "start"})
 			}
 		}
 	}
@@ -104,7 +104,7 @@ func (r *Record) ForgetStarts(typed string, list []model.Forgotten, readmit func
 }
 
 // SaveStarts returns what the next daemon has to know.
-func (r *Record) SaveStarts() (list []SavedStuck) {
+func (r *Record) SaveStarts() (list []model.SavedStuck) {
 	for _, f := range r.starts {
 		if f != nil {
 			list = append(list, *f)
@@ -114,7 +114,7 @@ func (r *Record) SaveStarts() (list []SavedStuck) {
 }
 
 // ResumeStarts takes over what SaveStarts has returned, for the groups that are still in haresources.
-func (r *Record) ResumeStarts(list []SavedStuck) {
+func (r *Record) ResumeStarts(list []model.SavedStuck) {
 	for _, f := range list {
 		if g := r.GroupIndex(f.Group); g >= 0 {
 			r.starts[g] = &f

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
@@ -15,15 +15,9 @@ import (
 // KindLastStopFailed is the kind of the warning in the first case.
 const KindLastStopFailed = "last_stop_failed"
 
-// SavedFailedStop is a failed stop that is still reported after a restart in place.
-type SavedFailedStop struct {
-	Node string
-	SavedStuck
-}
-
 // StopFailed records that group g could not be stopped.
 func (r *Record) StopFailed(now time.Time, g int, reason string) {
-	r.stops[g] = &SavedStuck{Group: r.Groups[g].Key, Time: now, Reason: reason}
+	r.stops[g] = &model.SavedStuck{Group: r.Groups[g].Key, Time: now, Reason: reason}
 }
 
 // Stopped records that group g has been stopped.
@@ -44,10 +38,10 @@ func (r *Record) ClearPeer(node int) { r.unstopped[node] = nil }
 func (r *Record) RunsAfterFailedStop(g int) bool { return r.stops[g] != nil && r.cluster.Running(g) }
 
 // StopTroubles returns the warnings about failed stops on this node.
-func (r *Record) StopTroubles() (list []model.Trouble) {
+func (r *Record) StopTroubles() (list []problem.Trouble) {
 	for g, f := range r.stops {
 		if r.RunsAfterFailedStop(g) {
-			list = append(list, model.Trouble{Kind: KindLastStopFailed, Subject: f.Group,
+			list = append(list, problem.Trouble{Kind: KindLastStopFailed, Subject: f.Group,
 				Text: fmt.Sprintf("the last stop of group %s failed on %s, so a switchover may fail", r.Groups[g].Label(), r.Node()),
 			}.Advise(problem.InBrackets, "fix the cause, then run hb cleanup"))
 		}
@@ -56,7 +50,7 @@ func (r *Record) StopTroubles() (list []model.Trouble) {
 }
 
 // Stops returns the failed stops of all nodes, and a trouble for each group that may still run on a dead node.
-func (r *Record) Stops() (list []FailureView, troubles []model.Trouble) {
+func (r *Record) Stops() (list []model.FailureView, troubles []problem.Trouble) {
 	for g, f := range r.stops {
 		if r.RunsAfterFailedStop(g) {
 			list = append(list, r.view("stop", f))
@@ -67,15 +61,15 @@ func (r *Record) Stops() (list []FailureView, troubles []model.Trouble) {
 		if r.cluster.Alive(node) {
 			for _, t := range r.cluster.Reported(node) {
 				if t.Kind == KindLastStopFailed {
-					list = append(list, FailureView{Node: name, Group: t.Subject, Op: "stop"})
+					list = append(list, model.FailureView{Node: name, Group: t.Subject, Op: "stop"})
 				}
 			}
 			continue
 		}
 		for _, g := range r.unstopped[node] {
 			key := r.Groups[g].Key
-			list = append(list, FailureView{Node: name, Group: key, Op: "stop"})
-			troubles = append(troubles, model.Trouble{Node: r.Node(), Kind: "group_may_still_run", Subject: key, Critical: true,
+			list = append(list, model.FailureView{Node: name, Group: key, Op: "stop"})
+			troubles = append(troubles, problem.Trouble{Node: r.Node(), Kind: "group_may_still_run", Subject: key, Critical: true,
 				Text: fmt.Sprintf("group %s may still run on %s, where its stop failed", r.Groups[g].Label(), name),
 			}.Advise(problem.InBrackets, "stop it there or power that node off, then run hb cleanup"))
 		}
@@ -93,7 +87,7 @@ func (r *Record) ForgetStops(typed string) (list []model.Forgotten) {
 			r.stops[g] = nil
 			list = append(list, r.forgotten(r.Self, g))
 		}
-		isStop := func(t model.Trouble) bool { return t.Kind == KindLastStopFailed && t.Subject == group.Key }
+		isStop := func(t problem.Trouble) bool { return t.Kind == KindLastStopFailed && t.Subject == group.Key }
 		for _, node := range r.Others {
 			if i := slices.Index(r.unstopped[node], g); i >= 0 && !r.cluster.Alive(node) {
 				r.unstopped[node] = slices.Delete(r.unstopped[node], i, i+1)
@@ -111,25 +105,25 @@ func (r *Record) ForgetStops(typed string) (list []model.Forgotten) {
 }
 
 // SaveStops returns what the next daemon has to know.
-func (r *Record) SaveStops() (list []SavedFailedStop) {
+func (r *Record) SaveStops() (list []model.SavedFailedStop) {
 	for g, f := range r.stops {
 		if r.RunsAfterFailedStop(g) {
-			list = append(list, SavedFailedStop{r.Node(), *f})
+			list = append(list, model.SavedFailedStop{Node: r.Node(), SavedStuck: *f})
 		}
 	}
 	for _, node := range r.Others {
 		for _, g := range r.unstopped[node] {
-			list = append(list, SavedFailedStop{r.Nodes[node], SavedStuck{Group: r.Groups[g].Key}})
+			list = append(list, model.SavedFailedStop{Node: r.Nodes[node], SavedStuck: model.SavedStuck{Group: r.Groups[g].Key}})
 		}
 	}
 	return list
 }
 
 // ResumeStops takes over what SaveStops has returned, and the groups that are still in the state of a failed stop.
-func (r *Record) ResumeStops(list []SavedFailedStop, stuck []SavedStuck) {
+func (r *Record) ResumeStops(list []model.SavedFailedStop, stuck []model.SavedStuck) {
 	list = slices.Clone(list)
 	for _, f := range stuck {
-		list = append(list, SavedFailedStop{r.Node(), f})
+		list = append(list, model.SavedFailedStop{Node: r.Node(), SavedStuck: f})
 	}
 	for _, f := range list {
 		switch node, g := slices.Index(r.Nodes, f.Node), r.GroupIndex(f.Group); {

@@ -6,18 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/wire/manifest"
 )
 
 // This file turns the manifests of two nodes into warnings.
-
-// The kinds of the troubles.
-const (
-	KindDrift   = "config_drift"
-	KindUnknown = "config_unchecked" // one of the nodes cannot read a file
-)
 
 const (
 	// Settle is how long a finding must last before it is reported. The nodes scan every 3 s, so a file that is
@@ -110,7 +104,7 @@ func (c *Comparer) Differing(node, limit int) (paths []string) {
 }
 
 // Troubles returns the differences from a node, and what either of the two cannot read.
-func (c *Comparer) Troubles(node int) (list []model.Trouble) {
+func (c *Comparer) Troubles(node int) (list []problem.Trouble) {
 	for _, unknownOn := range []string{"", c.Node(), c.Nodes[node]} {
 		if t := c.trouble(node, unknownOn); t.Text != "" {
 			list = append(list, t)
@@ -121,10 +115,10 @@ func (c *Comparer) Troubles(node int) (list []model.Trouble) {
 
 // trouble describes the differences from a node, or what the node unknownOn cannot read. Its text is empty if there is
 // nothing to report.
-func (c *Comparer) trouble(node int, unknownOn string) model.Trouble {
+func (c *Comparer) trouble(node int, unknownOn string) problem.Trouble {
 	list, name := c.peers[node].reported(unknownOn), c.Nodes[node]
 	if len(list) == 0 {
-		return model.Trouble{}
+		return problem.Trouble{}
 	}
 	var parts []string
 	for _, x := range list[:min(len(list), MaxNamed)] {
@@ -136,7 +130,7 @@ func (c *Comparer) trouble(node int, unknownOn string) model.Trouble {
 	}
 	if unknownOn == "" {
 		const propagate = "run hb apply on the node that has the correct files"
-		t := model.Trouble{Node: name, Kind: KindDrift, Subject: "files", Text: fmt.Sprintf("files are not the same on %s and %s", c.Node(), name)}.Quote(": ", names)
+		t := problem.Trouble{Node: name, Kind: model.KindDrift, Subject: "files", Text: fmt.Sprintf("files are not the same on %s and %s", c.Node(), name)}.Quote(": ", names)
 		if slices.ContainsFunc(list, func(x finding) bool { return x.onlyTarget }) {
 			t = t.Advise(problem.AfterSemicolon, "list the link's target under same or per_node in haext.cf")
 			t.Text += ", and " + propagate
@@ -149,5 +143,5 @@ func (c *Comparer) trouble(node int, unknownOn string) model.Trouble {
 	if list[0].path == "/" {
 		text = fmt.Sprintf("%s cannot compare its files with those of the other nodes: %s", unknownOn, list[0].detail)
 	}
-	return model.Trouble{Node: unknownOn, Kind: KindUnknown, Subject: unknownOn, Text: text, Relayed: unknownOn == name && c.cluster.SendsAlerts(node)}
+	return problem.Trouble{Node: unknownOn, Kind: model.KindFilesUnknown, Subject: unknownOn, Text: text, Relayed: unknownOn == name && c.cluster.SendsAlerts(node)}
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/apiclient"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 

@@ -5,6 +5,8 @@ package linkhealth
 import (
 	"math/bits"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // A link is FAULTY if it goes down FaultyDowns times within FaultyTime. It loses the label when it has been up for as long.
@@ -25,32 +27,13 @@ const (
 	soundGaps = 1
 )
 
-// LateSteps are the limits of the buckets of Lateness.
-var LateSteps = [...]time.Duration{10 * time.Millisecond, 50 * time.Millisecond, 100 * time.Millisecond, 250 * time.Millisecond,
-	500 * time.Millisecond, time.Second, 2500 * time.Millisecond, 5 * time.Second}
-
-// Lateness counts by how much the interval between two heartbeats has exceeded keepalive.
-type Lateness struct {
-	Counts [len(LateSteps) + 1]uint64 `json:"counts"` // at most the first step, at most the second, ..., more than the last
-	SumUS  int64                      `json:"sum_us"`
-}
-
-func (l *Lateness) add(late time.Duration) {
-	i := 0
-	for i < len(LateSteps) && late > LateSteps[i] {
-		i++
-	}
-	l.Counts[i]++
-	l.SumUS += max(late, 0).Microseconds()
-}
-
 // Stats is what the operator sees of a link.
 type Stats struct {
 	FaultySince time.Time // zero if the link is not FAULTY
 	Downs       int
 	Sent, Lost  int64
 	LateMax     time.Duration
-	Lateness    Lateness
+	Lateness    model.Lateness
 }
 
 // Health is the record of one node on one link. The zero value is a link that has carried nothing.
@@ -137,7 +120,7 @@ func (h *Health) Packet(now time.Time, generation, seq uint64) (newest bool) {
 func (h *Health) Heartbeat(now time.Time, keepalive time.Duration, suspended bool) {
 	if late := now.Sub(h.beat) - keepalive; !h.beat.IsZero() && !suspended {
 		h.stats.LateMax = max(h.stats.LateMax, late)
-		h.stats.Lateness.add(late)
+		h.stats.Lateness.Add(late)
 	}
 	h.beat = now
 }

@@ -3,16 +3,18 @@ package linkhealth
 import (
 	"testing"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 var t0 = time.Unix(1_700_000_000, 0)
 
 func TestLatenessIsCountedInSteps(t *testing.T) {
-	var l Lateness
-	for _, d := range []time.Duration{-time.Second, 0, LateSteps[0], LateSteps[0] + 1, time.Minute} {
-		l.add(d)
+	var l model.Lateness
+	for _, d := range []time.Duration{-time.Second, 0, model.LateSteps[0], model.LateSteps[0] + 1, time.Minute} {
+		l.Add(d)
 	}
-	if l.Counts[0] != 3 || l.Counts[1] != 1 || l.Counts[len(LateSteps)] != 1 || l.SumUS != (time.Minute+2*LateSteps[0]).Microseconds() {
+	if l.Counts[0] != 3 || l.Counts[1] != 1 || l.Counts[len(model.LateSteps)] != 1 || l.SumUS != (time.Minute+2*model.LateSteps[0]).Microseconds() {
 		t.Errorf("%+v", l)
 	}
 }

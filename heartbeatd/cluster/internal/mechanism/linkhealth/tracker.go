@@ -3,7 +3,7 @@ package linkhealth
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Clock gives the time of the current step.

@@ -11,22 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
-
-// Place is the state of the interface that had a missing address.
-type Place uint8
-
-// The states, from the best to the worst.
-const (
-	PlaceReady Place = iota // up, with the machine's own address, if it had one
-	PlaceBare               // up, but its own address is missing too: the network is being started
-	PlaceDown               // down or gone: a start script might bring it up against the operator's will
-)
-
-func (p Place) String() string {
-	return [...]string{"the interface is up", "the interface has lost its own address too", "the interface is down"}[p]
-}
 
 const (
 	ownAddressWait = 5 * time.Second // the machine's own address should be the first one on its interface
@@ -64,7 +51,7 @@ type Keeper struct {
 type loss struct {
 	missing []string // addresses, or route resources if all addresses are there
 	noun    string   // what precedes them in a message
-	place   Place
+	place   model.Place
 	since   time.Time
 	at      time.Time // of the next attempt; zero: something must change first
 	trying  bool
@@ -88,9 +75,9 @@ func (l *loss) plan() {
 		l.at = l.at.Add(min(restoreAgain<<min(l.tries-1, 10), restoreMax))
 	}
 	switch l.place {
-	case PlaceDown:
+	case model.PlaceDown:
 		l.at = time.Time{}
-	case PlaceBare:
+	case model.PlaceBare:
 		l.at = model.Later(l.at, l.since.Add(ownAddressWait))
 	default:
 		l.at = model.Later(l.at, l.since)
@@ -98,7 +85,7 @@ func (l *loss) plan() {
 }
 
 // Seen takes the daemon's report of the addresses and routes that group g lacks.
-func (k *Keeper) Seen(g int, missing, routes []string, place Place) {
+func (k *Keeper) Seen(g int, missing, routes []string, place model.Place) {
 	if g < 0 || g >= len(k.losses) {
 		return
 	}
@@ -177,14 +164,14 @@ func (k *Keeper) Restored(g int, ok bool, reason string) {
 }
 
 // Troubles lists what is missing. It leaves out an interface that is down if noCarrier says that this is reported already.
-func (k *Keeper) Troubles(noCarrier func(group int) bool) (list []model.Trouble) {
+func (k *Keeper) Troubles(noCarrier func(group int) bool) (list []problem.Trouble) {
 	for g := range k.losses {
 		l, label := &k.losses[g], k.Groups[g].Label()
-		if len(l.missing) == 0 || (l.place == PlaceDown && noCarrier(g)) {
+		if len(l.missing) == 0 || (l.place == model.PlaceDown && noCarrier(g)) {
 			continue
 		}
 		text := fmt.Sprintf("%s is gone from %s: %s", model.OfGroup(l.what(), label), k.Node(), l.place)
-		list = append(list, model.Trouble{Kind: "address_lost", Subject: k.Groups[g].Key, Text: text, Critical: true}.Quote("; it could not be put back: ", l.failure))
+		list = append(list, problem.Trouble{Kind: "address_lost", Subject: k.Groups[g].Key, Text: text, Critical: true}.Quote("; it could not be put back: ", l.failure))
 	}
 	return list
 }

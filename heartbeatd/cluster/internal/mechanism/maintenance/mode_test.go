@@ -4,11 +4,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 func TestDecode(t *testing.T) {
 	since := time.Unix(0x6b000000, 0)
-	for value, want := range map[string]Mode{
+	for value, want := range map[string]model.Maintenance{
 		"1:6b000000:":             {Since: since},
 		"1:6b000000:until 10:30":  {Since: since, Reason: "until 10:30"},
 		"2:6b000000:two\nlines":   {Since: since, Reason: "two lines", Left: true},

@@ -3,7 +3,7 @@ package maintenance
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 const remindEvery = time.Hour
@@ -22,7 +22,7 @@ func NewReminder(node string, log model.Logger) *Reminder { return &Reminder{nod
 func (r *Reminder) Start(now time.Time) { r.at = now.Add(remindEvery) }
 
 // Resume makes a warning due at once if the daemon has started in maintenance mode.
-func (r *Reminder) Resume(m Mode) { r.at = m.Since }
+func (r *Reminder) Resume(m model.Maintenance) { r.at = m.Since }
 
 // Stop ends the warnings.
 func (r *Reminder) Stop() { r.at = time.Time{} }
@@ -31,7 +31,7 @@ func (r *Reminder) Stop() { r.at = time.Time{} }
 func (r *Reminder) Next() time.Time { return r.at }
 
 // Timers logs the warning if it is due.
-func (r *Reminder) Timers(now time.Time, m Mode) {
+func (r *Reminder) Timers(now time.Time, m model.Maintenance) {
 	if model.Due(now, r.at) {
 		r.Start(now)
 		r.log.Logf(model.Warn, "%s, for %s: run \"hb maint off\" to end maintenance mode", m.Describe(r.node), now.Sub(m.Since).Round(time.Minute))

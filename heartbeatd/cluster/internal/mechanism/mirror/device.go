@@ -5,15 +5,16 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/internal/wording"
 )
 
 // hangLimits is how long each kind of hang may last before only a failover helps. systemd restarts a hung drbdd after
 // 10 s. A stall must outlast DRBD's default ko-count of 42 s, which ends it if the peer is the cause.
-var hangLimits = map[Suspension]time.Duration{
-	SuspendedNoDaemon: 20 * time.Second,
-	SuspendedResuming: 30 * time.Second,
-	SuspendedStalled:  45 * time.Second,
+var hangLimits = map[model.Suspension]time.Duration{
+	model.SuspendedNoDaemon: 20 * time.Second,
+	model.SuspendedResuming: 30 * time.Second,
+	model.SuspendedStalled:  45 * time.Second,
 }
 
 // Device tracks whether the devices of one group hang or are lost.
@@ -25,7 +26,7 @@ type Device struct {
 	repaired   string
 	lastCopy   bool // A Primary has lost the disk with the only current data.
 	restarted  bool // The group has been restarted since then.
-	hung       MirrorView
+	hung       model.MirrorView
 	since      time.Time // The hang began at this time.
 }
 
@@ -35,14 +36,14 @@ func (d *Device) Update(now time.Time, mirrors List) {
 		d.promoted = map[string]bool{}
 	}
 	before := d.hung.Suspended
-	d.lost, d.hung, d.lastCopy = "", MirrorView{}, false
+	d.lost, d.hung, d.lastCopy = "", model.MirrorView{}, false
 	for _, m := range mirrors {
 		if m.Primary {
 			d.promoted[m.Resource()] = true
 		}
 		d.followData(m)
 		switch {
-		case m.Suspended == SuspendedStalled && (m.Disk != "UpToDate" || m.WaitsFor == wording.WaitsForPeer || m.WaitsFor == wording.WaitsForBoth):
+		case m.Suspended == model.SuspendedStalled && (m.Disk != "UpToDate" || m.WaitsFor == wording.WaitsForPeer || m.WaitsFor == wording.WaitsForBoth):
 			// The peer's disk hangs, so a failover would not help. arbiter.Storage covers the faults of a node without a disk.
 		case hangLimits[m.Suspended] > 0:
 			d.hung = m
@@ -53,12 +54,12 @@ func (d *Device) Update(now time.Time, mirrors List) {
 		}
 	}
 	d.restarted = d.restarted && d.lastCopy
-	if before == "" || (before == SuspendedStalled) != (d.hung.Suspended == SuspendedStalled) {
+	if before == "" || (before == model.SuspendedStalled) != (d.hung.Suspended == model.SuspendedStalled) {
 		d.since = now
 	}
 }
 
-func (d *Device) followData(m MirrorView) {
+func (d *Device) followData(m model.MirrorView) {
 	switch usable := m.Disk == "UpToDate" || m.PeerDisk == "UpToDate"; {
 	case !usable && arbiter.NoCopy(m.Disk) && m.Suspended == "":
 		d.noData, d.noDataDisk, d.repaired = m.Name, m.Disk, ""
@@ -89,6 +90,6 @@ func (d *Device) Idle(now time.Time) { d.since = now }
 func (d *Device) Lost() string { return d.lost }
 
 // Hung returns a mirror that has hung for longer than its limit.
-func (d *Device) Hung(now time.Time) (MirrorView, bool) {
+func (d *Device) Hung(now time.Time) (model.MirrorView, bool) {
 	return d.hung, d.hung.Suspended != "" && now.Sub(d.since) >= hangLimits[d.hung.Suspended]
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // DaemonLimit is how long a pause may last while drbdd is missing or has not resumed its devices.
@@ -20,17 +20,17 @@ type Pause struct {
 // Update takes the new state of the group's mirrors. A stalled mirror is not a pause: its disk may hang for good, and
 // only failed checks move the group away from it.
 func (p *Pause) Update(now time.Time, mirrors List) {
-	has := func(causes ...Suspension) bool {
-		return slices.ContainsFunc(mirrors, func(m MirrorView) bool { return slices.Contains(causes, m.Suspended) })
+	has := func(causes ...model.Suspension) bool {
+		return slices.ContainsFunc(mirrors, func(m model.MirrorView) bool { return slices.Contains(causes, m.Suspended) })
 	}
 	switch {
-	case has(SuspendedStalled):
+	case has(model.SuspendedStalled):
 		*p = Pause{}
-	case has(SuspendedNoDaemon, SuspendedResuming):
+	case has(model.SuspendedNoDaemon, model.SuspendedResuming):
 		if p.giveUp.IsZero() {
 			*p = Pause{active: true, giveUp: now.Add(DaemonLimit)}
 		}
-	case has(SuspendedFencing, SuspendedNoData, SuspendedByUser, SuspendedByKernel):
+	case has(model.SuspendedFencing, model.SuspendedNoData, model.SuspendedByUser, model.SuspendedByKernel):
 		*p = Pause{active: true}
 	case p.active:
 		*p = Pause{resumed: now}

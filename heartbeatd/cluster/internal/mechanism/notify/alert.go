@@ -14,29 +14,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-)
 
-// AlertEvent is a kind of change that causes an alert.
-type AlertEvent string
-
-// The events that this package creates or coordinates. Package cluster documents all events.
-const (
-	NodeDead    AlertEvent = "node_dead"
-	NodeBack    AlertEvent = "node_back"
-	Moved       AlertEvent = "moved"
-	Failed      AlertEvent = "failed"
-	Well        AlertEvent = "well"
-	LinkFaulty  AlertEvent = "link_faulty"
-	LinkWell    AlertEvent = "link_well"
-	Split       AlertEvent = "split"
-	Drift       AlertEvent = "drift"
-	WitnessLost AlertEvent = "witness_lost"
-	WitnessBack AlertEvent = "witness_back"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Alert notifies the operator of a change.
 type Alert struct {
-	Event    AlertEvent
+	Event    model.AlertEvent
 	Node     string // the node that it is about
 	Group    string // the group's key
 	Resource string // a resource's word in haresources, or a link
@@ -45,23 +29,23 @@ type Alert struct {
 }
 
 // shared lists the events that several nodes notice. The value is the event whose condition is over with it.
-var shared = map[AlertEvent]AlertEvent{
-	NodeDead: NodeBack, NodeBack: NodeDead, Split: NodeDead, Moved: Moved,
-	LinkFaulty: LinkWell, LinkWell: LinkFaulty, Drift: "",
-	WitnessLost: WitnessBack, WitnessBack: WitnessLost,
+var shared = map[model.AlertEvent]model.AlertEvent{
+	model.AlertNodeDead: model.AlertNodeBack, model.AlertNodeBack: model.AlertNodeDead, model.AlertSplit: model.AlertNodeDead, model.AlertMoved: model.AlertMoved,
+	model.AlertLinkFaulty: model.AlertLinkWell, model.AlertLinkWell: model.AlertLinkFaulty, model.AlertDrift: "",
+	model.AlertWitnessLost: model.AlertWitnessBack, model.AlertWitnessBack: model.AlertWitnessLost,
 }
 
 // key names event e about the subject of a. It is the same on all nodes, and is sent in hbd_told.
-func (n *Notifier) key(e AlertEvent, a Alert) string {
+func (n *Notifier) key(e model.AlertEvent, a Alert) string {
 	pair := func() string { return min(n.Node(), a.Node) + " " + max(n.Node(), a.Node) }
 	switch e {
-	case LinkFaulty, LinkWell: // The interface may have another name on the peer.
+	case model.AlertLinkFaulty, model.AlertLinkWell: // The interface may have another name on the peer.
 		return string(e) + " " + pair() + " " + strconv.Itoa(slices.Index(n.links, a.Resource))
-	case Drift:
+	case model.AlertDrift:
 		return string(e) + " " + pair()
-	case Split: // All nodes on one side notice all nodes on the other.
+	case model.AlertSplit: // All nodes on one side notice all nodes on the other.
 		return string(e)
-	case Moved:
+	case model.AlertMoved:
 		return string(e) + " " + a.Group + " " + a.To
 	}
 	return string(e) + " " + a.Node
@@ -70,8 +54,8 @@ func (n *Notifier) key(e AlertEvent, a Alert) string {
 // outdatedBy returns a test for the keys of the alerts that a makes outdated.
 func (n *Notifier) outdatedBy(a Alert) func(key string) bool {
 	key, over := n.key(a.Event, a), n.key(shared[a.Event], a)
-	if a.Event == Moved {
-		return func(k string) bool { return k != key && strings.HasPrefix(k, string(Moved)+" "+a.Group+" ") }
+	if a.Event == model.AlertMoved {
+		return func(k string) bool { return k != key && strings.HasPrefix(k, string(model.AlertMoved)+" "+a.Group+" ") }
 	}
 	return func(k string) bool { return k == over && k != key }
 }

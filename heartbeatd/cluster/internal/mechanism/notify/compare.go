@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
@@ -75,12 +75,12 @@ func (n *Notifier) compareNode(s *Snapshot, node int) {
 	}
 	died := func(format string, args ...any) {
 		b.dead = true
-		n.Raise(s, Alert{Event: NodeDead, Node: name, Reason: fmt.Sprintf(format, args...)})
+		n.Raise(s, Alert{Event: model.AlertNodeDead, Node: name, Reason: fmt.Sprintf(format, args...)})
 	}
 	switch {
 	case b.dead && p.Active && !p.ShutDown:
 		b.dead = false
-		n.Raise(s, Alert{Event: NodeBack, Node: name, Reason: name + " has rejoined the cluster"})
+		n.Raise(s, Alert{Event: model.AlertNodeBack, Node: name, Reason: name + " has rejoined the cluster"})
 	case b.dead:
 	case p.ShutDown:
 		died("heartbeat was stopped on %s", name)
@@ -111,7 +111,7 @@ func (n *Notifier) Returned(s *Snapshot, node int, seq uint64) {
 	b.returned = moment{s.Nodes[node].Generation, seq}
 	if b.dead {
 		b.dead = false
-		n.Raise(s, Alert{Event: Split, Node: name,
+		n.Raise(s, Alert{Event: model.AlertSplit, Node: name,
 			Reason: fmt.Sprintf("%s and %s are in contact again after a partition: both were alive and may have run the same resources", n.Node(), name)})
 	}
 }
@@ -126,7 +126,7 @@ func (n *Notifier) compareFiles(s *Snapshot, node int) {
 		b.driftSince = s.Now
 	case !b.driftSent && s.Now.Sub(b.driftSince) >= DriftAfter:
 		b.driftSent = true
-		n.Raise(s, Alert{Event: Drift, Node: n.Nodes[node],
+		n.Raise(s, Alert{Event: model.AlertDrift, Node: n.Nodes[node],
 			Reason: fmt.Sprintf("the configuration differs between %s and %s: %s", n.Node(), n.Nodes[node], strings.Join(p.Drift, ", "))})
 	}
 }
@@ -164,7 +164,7 @@ func (n *Notifier) raiseMove(s *Snapshot, g, from, to int) {
 	case !s.Nodes[from].Alive:
 		why = ", which is dead"
 	}
-	a := Alert{Event: Moved, Node: n.Nodes[to], Group: n.Groups[g].Key, From: n.Nodes[from], To: n.Nodes[to]}
+	a := Alert{Event: model.AlertMoved, Node: n.Nodes[to], Group: n.Groups[g].Key, From: n.Nodes[from], To: n.Nodes[to]}
 	a.Reason = fmt.Sprintf("group %s runs on %s; it was on %s%s", n.Groups[g].Label(), a.To, a.From, why)
 	n.Raise(s, a)
 }
@@ -199,7 +199,7 @@ func (n *Notifier) compareFailure(s *Snapshot, g int, moved bool) {
 	case here == Running && b.failed:
 		b.failed = false
 		if !moved {
-			n.Raise(s, Alert{Event: Well, Node: n.Node(), Group: key, Reason: fmt.Sprintf("group %s runs on %s", n.Groups[g].Label(), n.Node())})
+			n.Raise(s, Alert{Event: model.AlertWell, Node: n.Node(), Group: key, Reason: fmt.Sprintf("group %s runs on %s", n.Groups[g].Label(), n.Node())})
 		}
 	case here == Stopped:
 		b.failed = false
@@ -215,7 +215,7 @@ func (n *Notifier) RaiseFailure(s *Snapshot, g int) {
 	if s.Groups[g].States[n.Self] == StopFailed {
 		verb = "stopped"
 	}
-	n.Raise(s, Alert{Event: Failed, Node: n.Node(), Group: key,
+	n.Raise(s, Alert{Event: model.AlertFailed, Node: n.Node(), Group: key,
 		Reason: strings.TrimSuffix(fmt.Sprintf("group %s could not be %s on %s: %s", n.Groups[g].Label(), verb, n.Node(), s.Groups[g].Reason), ": ")})
 }
 
@@ -236,10 +236,10 @@ func (n *Notifier) compareService(s *Snapshot, i int) {
 		return
 	}
 	group := n.Groups[m.Group]
-	a := Alert{Event: Well, Node: n.Node(), Group: group.Key, Resource: group.Resources[m.Resource]}
+	a := Alert{Event: model.AlertWell, Node: n.Node(), Group: group.Key, Resource: group.Resources[m.Resource]}
 	a.Reason = fmt.Sprintf("%s is healthy again on %s", model.OfGroup(a.Resource, group.Label()), a.Node)
 	if is > was {
-		a.Event = Failed
+		a.Event = model.AlertFailed
 		a.Reason = fmt.Sprintf("%s has failed on %s: %s%s", model.OfGroup(a.Resource, group.Label()), a.Node, service.Reason, outlook(service.State, m.Action))
 	}
 	n.Raise(s, a)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -95,10 +95,10 @@ func (n *Notifier) Raise(s *Snapshot, a Alert) {
 	}
 	key, outdated := n.key(a.Event, a), n.outdatedBy(a)
 	n.forgetTold(outdated)
-	if a.Event == NodeDead { // The alert for the end of the last partition does not cover the end of this one.
-		delete(n.told, n.key(Split, a))
+	if a.Event == model.AlertNodeDead { // The alert for the end of the last partition does not cover the end of this one.
+		delete(n.told, n.key(model.AlertSplit, a))
 	}
-	if n.dropWaiting(outdated) && a.Event != Moved {
+	if n.dropWaiting(outdated) && a.Event != model.AlertMoved {
 		return // The condition was over before this node reported it. A node that has reported it also reports its end.
 	}
 	n.dropWaiting(func(k string) bool { return k == key })
@@ -128,7 +128,7 @@ func (n *Notifier) turnsBefore(s *Snapshot, a Alert) (count int) {
 	for _, node := range n.Others {
 		p, name := &s.Nodes[node], n.Nodes[node]
 		able := p.SendsAlerts && p.Alive && !p.ShutDown
-		aboutItself := name == a.Node && (a.Event == NodeDead || a.Event == NodeBack)
+		aboutItself := name == a.Node && (a.Event == model.AlertNodeDead || a.Event == model.AlertNodeBack)
 		first := node < n.Self || name == a.To
 		if able && first && !aboutItself {
 			count++
@@ -173,7 +173,7 @@ func (n *Notifier) send(s *Snapshot, w waiting) {
 		return
 	}
 	m := message.New("t", TypeTold, fieldEvent, w.key)
-	if node := slices.Index(n.Nodes, w.Node); node >= 0 && w.Event == NodeBack {
+	if node := slices.Index(n.Nodes, w.Node); node >= 0 && w.Event == model.AlertNodeBack {
 		m.Set(fieldGeneration, strconv.FormatUint(s.Nodes[node].Generation, 16))
 	}
 	n.out.Send(m)

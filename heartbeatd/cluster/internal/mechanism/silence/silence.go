@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Kind is the kind of the warnings and troubles of this package. The subject is the node.
@@ -21,13 +21,6 @@ const maxSenders = 32
 
 // maxDamaged is how many bad signatures in a row can be explained by noise on a serial line.
 const maxDamaged = 2
-
-// Way is how a link carries messages, for advice.
-type Way struct {
-	Link string // the link's name
-	Kind string // the directive of ha.cf: bcast, ucast, mcast, serial, ...
-	Port int    // UDP
-}
 
 // Peer is a copy of what the cluster knows of a node.
 type Peer struct {
@@ -45,7 +38,7 @@ type Link struct {
 
 // Diagnosis holds the packets that were refused for their signature, and when every node has had its time to be heard.
 type Diagnosis struct {
-	ways     []Way
+	ways     []model.Way
 	deadtime time.Duration
 
 	judgeAt  time.Time
@@ -69,7 +62,7 @@ type refusal struct {
 }
 
 // New returns a Diagnosis that has not started.
-func New(ways []Way, deadtime time.Duration) *Diagnosis {
+func New(ways []model.Way, deadtime time.Duration) *Diagnosis {
 	return &Diagnosis{ways: ways, deadtime: deadtime, senders: map[string]bool{}, refusals: map[string]refusal{}, damaged: map[string]streak{}}
 }
 
@@ -109,7 +102,7 @@ func (d *Diagnosis) Counter(reason, src string, from netip.Addr) string {
 // CountAsDamage reports whether a bad signature can still be explained by line noise, and counts it. A serial line has
 // no checksum, unlike UDP. heardAt is the time of the node's last authentic packet on any link.
 func (d *Diagnosis) CountAsDamage(node, link string, heardAt time.Time) bool {
-	if !slices.ContainsFunc(d.ways, func(w Way) bool { return w.Link == link && w.Kind == "serial" }) {
+	if !slices.ContainsFunc(d.ways, func(w model.Way) bool { return w.Link == link && w.Kind == "serial" }) {
 		return false
 	}
 	s := d.damaged[node]

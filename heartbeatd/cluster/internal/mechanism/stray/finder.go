@@ -16,7 +16,8 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Cluster is what a Finder can find out.
@@ -49,17 +50,11 @@ type Output interface {
 	Probe(id uint64, resources []model.ResourceAt, routine bool)
 }
 
-// Obstacle says why a resource could not be started on this node.
-type Obstacle struct {
-	model.ResourceAt
-	Reason string // with the remedy
-}
-
 // Result is what a probe has found.
 type Result struct {
 	Running   []model.ResourceAt
 	Unknown   []model.ResourceAt // their status failed or timed out
-	Obstacles []Obstacle
+	Obstacles []model.Obstacle
 }
 
 const (
@@ -94,7 +89,7 @@ type Finder struct {
 
 	strays    []model.ResourceAt
 	active    []model.ResourceAt // everything that ran at the last probeAll
-	obstacles []Obstacle
+	obstacles []model.Obstacle
 
 	inspected  map[int]uint64 // Inspect waits for a probe of these groups whose ID is higher than this.
 	comparison comparison
@@ -113,7 +108,7 @@ func (f *Finder) JobBegins(groups []int) {
 	if f.id == 0 {
 		f.touched = slices.Compact(slices.Sorted(slices.Values(append(f.touched, groups...))))
 	}
-	f.obstacles = slices.DeleteFunc(f.obstacles, func(o Obstacle) bool { return slices.Contains(groups, o.Group) })
+	f.obstacles = slices.DeleteFunc(f.obstacles, func(o model.Obstacle) bool { return slices.Contains(groups, o.Group) })
 	if f.running {
 		for _, g := range groups {
 			f.stale[g] = true
@@ -268,12 +263,12 @@ func (f *Finder) describe(r model.ResourceAt) string {
 }
 
 // Troubles reports the first stray of each group.
-func (f *Finder) Troubles() (list []model.Trouble) {
+func (f *Finder) Troubles() (list []problem.Trouble) {
 	seen := map[int]bool{}
 	for _, r := range f.strays {
 		if !seen[r.Group] && f.disowns(r.Group) {
 			seen[r.Group] = true
-			list = append(list, model.Trouble{Kind: "stray_resource", Subject: f.Groups[r.Group].Key, Critical: true, Text: f.describe(r)})
+			list = append(list, problem.Trouble{Kind: "stray_resource", Subject: f.Groups[r.Group].Key, Critical: true, Text: f.describe(r)})
 		}
 	}
 	return list
@@ -295,15 +290,15 @@ func (f *Finder) Unchecked() bool {
 
 // noteObstacles replaces the obstacles by those that a probe has found. It ignores resources without a monitor: they
 // are not probed again, so their warning would never end.
-func (f *Finder) noteObstacles(found []Obstacle) {
-	f.obstacles = slices.DeleteFunc(slices.Clone(found), func(o Obstacle) bool {
+func (f *Finder) noteObstacles(found []model.Obstacle) {
+	f.obstacles = slices.DeleteFunc(slices.Clone(found), func(o model.Obstacle) bool {
 		monitors := func(m model.Monitor) bool { return m.Group == o.Group && m.Resource == o.Resource }
 		return f.stale[o.Group] || !slices.ContainsFunc(f.Monitors, monitors)
 	})
 }
 
 // ObstacleTroubles reports the first obstacle of each group that could fail over to this node.
-func (f *Finder) ObstacleTroubles() (list []model.Trouble) {
+func (f *Finder) ObstacleTroubles() (list []problem.Trouble) {
 	if f.cluster.Maintenance() {
 		return nil
 	}

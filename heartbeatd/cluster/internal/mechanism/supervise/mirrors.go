@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
@@ -89,7 +90,7 @@ func (s *Supervisor) leaveHungDevice(g int) {
 		return
 	}
 	cause := "drbdd has not resumed it"
-	if m.Suspended == mirror.SuspendedStalled {
+	if m.Suspended == model.SuspendedStalled {
 		cause = "no request completes"
 	}
 	s.out.Emergency(fmt.Sprintf("group %s must fail over and cannot be stopped: mirror %s hangs because %s, and the peer has a current copy", s.Groups[g].Label(), m.Name, cause))

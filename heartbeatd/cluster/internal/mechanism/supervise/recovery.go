@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 )
 
@@ -209,7 +209,7 @@ func (s *Supervisor) Forget(typed string) (list []model.Forgotten) {
 // ForgetReported clears the failures of those resources that the peers have reported.
 func (s *Supervisor) ForgetReported(typed string) (list []model.Forgotten) {
 	for _, node := range s.Others {
-		s.peers[node].fails = slices.DeleteFunc(s.peers[node].fails, func(c CheckView) bool {
+		s.peers[node].fails = slices.DeleteFunc(s.peers[node].fails, func(c model.CheckView) bool {
 			meant := model.Means(typed, c.Resource)
 			if meant {
 				list = append(list, model.Forgotten{Resource: c.Resource, Node: s.Nodes[node], Failures: c.FailCount})

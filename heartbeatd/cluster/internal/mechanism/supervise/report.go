@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -30,7 +30,7 @@ const (
 type report struct {
 	health  string // as FieldHealth
 	results Results
-	fails   []CheckView
+	fails   []model.CheckView
 }
 
 func (r *report) letter(at int) byte {
@@ -89,7 +89,7 @@ func (s *Supervisor) Fails() string {
 }
 
 // parseFails skips malformed entries.
-func (s *Supervisor) parseFails(node int, field string) (list []CheckView) {
+func (s *Supervisor) parseFails(node int, field string) (list []model.CheckView) {
 	for entry := range strings.SplitSeq(field, "|") {
 		if c, ok := s.parseFail(entry); ok && len(list) < model.MaxTroubles {
 			c.Node = s.Nodes[node]
@@ -99,7 +99,7 @@ func (s *Supervisor) parseFails(node int, field string) (list []CheckView) {
 	return list
 }
 
-func (s *Supervisor) parseFail(entry string) (c CheckView, ok bool) {
+func (s *Supervisor) parseFail(entry string) (c model.CheckView, ok bool) {
 	f := strings.SplitN(entry, ":", 7)
 	if len(f) < 7 {
 		return c, false
@@ -113,7 +113,7 @@ func (s *Supervisor) parseFail(entry string) (c CheckView, ok bool) {
 	}
 	group, resource, _ := strings.Cut(f[0], ".")
 	g, r := number(group), number(resource)
-	c = CheckView{State: model.OneField(f[1]), FailCount: number(f[2]), RestartsLeft: number(f[3]), Restarts: number(f[4]),
+	c = model.CheckView{State: model.OneField(f[1]), FailCount: number(f[2]), RestartsLeft: number(f[3]), Restarts: number(f[4]),
 		Failed: time.Unix(at, 0), Reason: model.OneField(f[6])}
 	if !ok || g >= len(s.Groups) || r >= len(s.Groups[g].Resources) {
 		return c, false

@@ -5,22 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
-)
-
-// CheckResult sums up the monitors of a running group. It is empty if the group does not run, or if its node runs a
-// release that does not report the result.
-type CheckResult string
-
-// The results, from the best to the worst.
-const (
-	CheckNone     CheckResult = "none" // the group has no monitor
-	CheckPassed   CheckResult = "passed"
-	CheckPending  CheckResult = "pending"  // no check has passed since the start, or a service is recovering
-	CheckUnknown  CheckResult = "unknown"  // a check cannot tell, or is not run
-	CheckRetrying CheckResult = "retrying" // the last check failed, but not often enough to act
-	CheckFailed   CheckResult = "failed"
 )
 
 // FieldChecks has a letter for each group: that at the index of its result in checkResults.
@@ -29,13 +15,13 @@ const (
 	checkResultLetters = "-pwurf"
 )
 
-var checkResults = []CheckResult{CheckNone, CheckPassed, CheckPending, CheckUnknown, CheckRetrying, CheckFailed}
+var checkResults = []model.CheckResult{model.CheckNone, model.CheckPassed, model.CheckPending, model.CheckUnknown, model.CheckRetrying, model.CheckFailed}
 
 // Results is a value of FieldChecks. It is empty for a node that has no monitors, or does not send the field.
 type Results string
 
 // At returns the result of group g, or "" if it is unknown.
-func (r Results) At(g int) CheckResult {
+func (r Results) At(g int) model.CheckResult {
 	if g < len(r) {
 		if i := strings.IndexByte(checkResultLetters, r[g]); i >= 0 {
 			return checkResults[i]
@@ -63,20 +49,20 @@ func (s *Supervisor) Results(node int) Results {
 	return Results(letters)
 }
 
-func (s *Supervisor) result(i int) CheckResult {
+func (s *Supervisor) result(i int) model.CheckResult {
 	switch m := &s.services[i]; {
 	case s.cluster.Maintenance():
-		return CheckUnknown
+		return model.CheckUnknown
 	case m.failing || m.State == monitor.Failed || s.failsByCarrier(i):
-		return CheckFailed
+		return model.CheckFailed
 	case m.State == monitor.Well:
-		return CheckPassed
+		return model.CheckPassed
 	case m.State == monitor.Doubt:
-		return CheckRetrying
+		return model.CheckRetrying
 	case m.State == monitor.Unable:
-		return CheckUnknown
+		return model.CheckUnknown
 	}
-	return CheckPending
+	return model.CheckPending
 }
 
 // Status returns the state of monitor i, whether it has failed and not passed a check since, and the reason of its last failure.

@@ -3,20 +3,8 @@ package supervise
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/monitor"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
-
-// SavedService is what a daemon that restarts in place hands over about a monitored service that has failed. Without
-// it, a reload would let a service that is broken everywhere move again.
-type SavedService struct {
-	Group, Resource string // the group's key, and the resource's word
-	Memory          monitor.Memory
-	Reason          string
-	Marked          bool   // the group was given up here
-	Stopped         string // the first resource of the group that a failed start has left stopped; "": none
-	// Failing is set if a monitor has failed and has not passed since. It counts the monitors of the resource from 1.
-	Failing int
-}
 
 // ordinal numbers the monitors of one resource from 1.
 func (s *Supervisor) ordinal(i int) (count int) {
@@ -29,11 +17,11 @@ func (s *Supervisor) ordinal(i int) (count int) {
 }
 
 // Save returns what the next daemon has to know.
-func (s *Supervisor) Save() (list []SavedService) {
+func (s *Supervisor) Save() (list []model.SavedService) {
 	for i := range s.services {
 		m, g := &s.services[i], s.Monitors[i].Group
 		name, key := s.names(i)
-		saved := SavedService{Group: key, Resource: name, Memory: m.Memory(), Reason: m.Reason, Marked: s.groups[g].marked}
+		saved := model.SavedService{Group: key, Resource: name, Memory: m.Memory(), Reason: m.Reason, Marked: s.groups[g].marked}
 		if s.InPart(g) {
 			saved.Stopped = s.Groups[g].Resources[s.groups[g].halted]
 		}
@@ -48,7 +36,7 @@ func (s *Supervisor) Save() (list []SavedService) {
 }
 
 // Resume takes over what Save has returned, for the resources that are still in haresources.
-func (s *Supervisor) Resume(list []SavedService) {
+func (s *Supervisor) Resume(list []model.SavedService) {
 	for _, saved := range list {
 		for i := range s.services {
 			if name, key := s.names(i); name == saved.Resource && key == saved.Group {
@@ -58,7 +46,7 @@ func (s *Supervisor) Resume(list []SavedService) {
 	}
 }
 
-func (s *Supervisor) resume(i int, saved SavedService) {
+func (s *Supervisor) resume(i int, saved model.SavedService) {
 	m, g := &s.services[i], s.Monitors[i].Group
 	m.Remember(saved.Memory)
 	m.Reason = saved.Reason

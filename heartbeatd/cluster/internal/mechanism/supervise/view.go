@@ -6,35 +6,15 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // This file shows the monitors to the operator.
 
-// CheckView is a monitored resource on a node: those that run here, and those with remembered failures there.
-type CheckView struct {
-	Resource     string    `json:"resource"` // its word in haresources
-	Group        string    `json:"group"`
-	Node         string    `json:"node"`
-	State        string    `json:"state"` // starting, recovering, good, doubt, restarting, leaving, failed, mute; moved: it was given up there; off
-	FailCount    int       `json:"fail_count"`
-	RestartsLeft int       `json:"restarts_left"`
-	Restarts     int       `json:"restarts"` // how many there may be within the time that counts
-	IntervalMS   int64     `json:"interval_ms"`
-	LastMS       int64     `json:"last_ms"` // how long the last answer took; 0: not known
-	Failed       time.Time `json:"failed,omitzero"`
-	Reason       string    `json:"reason"` // of the last failure
-}
-
-// Failing reports whether the resource does not work, whatever is being done about that.
-func (c CheckView) Failing() bool {
-	return c.State == "failed" || c.State == "restarting" || c.State == "leaving"
-}
-
 // View lists the monitors of all nodes, those of this node first.
-func (s *Supervisor) View() (list []CheckView) {
+func (s *Supervisor) View() (list []model.CheckView) {
 	for i := range s.services {
 		if c := s.view(i); c.State != monitor.Off.String() || c.FailCount > 0 {
 			list = append(list, c)
@@ -50,10 +30,10 @@ func (s *Supervisor) View() (list []CheckView) {
 
 const stateMoved = "moved"
 
-func (s *Supervisor) view(i int) CheckView {
+func (s *Supervisor) view(i int) model.CheckView {
 	m, now := &s.services[i], s.cluster.Now()
 	name, key := s.names(i)
-	c := CheckView{Resource: name, Group: key, Node: s.Node(), State: m.State.String(), RestartsLeft: m.Left(now), Restarts: m.Restarts,
+	c := model.CheckView{Resource: name, Group: key, Node: s.Node(), State: m.State.String(), RestartsLeft: m.Left(now), Restarts: m.Restarts,
 		IntervalMS: m.Interval.Milliseconds(), LastMS: m.took.Milliseconds(), Reason: m.Reason}
 	c.FailCount, c.Failed = m.Failures(now)
 	switch restarted, restarting := s.cluster.Restarting(s.Monitors[i].Group); {
@@ -74,8 +54,6 @@ const (
 	KindUnknown  = "service_unknown"
 	KindDegraded = "service_degraded"
 	KindBarred   = "group_barred"
-
-	KindRecovering = "service_recovering"
 )
 
 // overdueSlack is added to the interval and the timeout of a monitor before its answer is overdue.
@@ -83,8 +61,8 @@ const overdueSlack = 5 * time.Second
 
 // Troubles returns the problems of the monitored services on this node, the critical ones first. A group has at most
 // one of each kind, so that a fault that affects all checks does not crowd out other troubles.
-func (s *Supervisor) Troubles() []model.Trouble {
-	var critical, others []model.Trouble
+func (s *Supervisor) Troubles() []problem.Trouble {
+	var critical, others []problem.Trouble
 	seen := map[[2]string]bool{}
 	for i := range s.services {
 		t := s.trouble(i)
@@ -109,17 +87,17 @@ func (s *Supervisor) Barred(g int) bool {
 }
 
 // trouble returns the kind and text of the problem of monitor i. The kind is empty if there is none.
-func (s *Supervisor) trouble(i int) model.Trouble {
+func (s *Supervisor) trouble(i int) problem.Trouble {
 	m, g, node, now := &s.services[i], s.Monitors[i].Group, s.Node(), s.cluster.Now()
 	failures, _ := m.Failures(now)
 	overdue := now.Sub(m.heard) > m.Interval+m.Timeout+overdueSlack
 	if quiet := m.State == monitor.Well || m.State == monitor.Off; quiet && !m.failing && failures == 0 && !overdue && m.Warning == "" {
-		return model.Trouble{} // This is the usual case, so it makes no strings.
+		return problem.Trouble{} // This is the usual case, so it makes no strings.
 	}
 	name, _ := s.names(i)
 	name, label := model.WithoutParameters(name), model.WithoutParameters(s.label(i))
-	trouble := func(kind, format string, args ...any) model.Trouble {
-		return model.Trouble{Kind: kind, Text: fmt.Sprintf(format, args...)}
+	trouble := func(kind, format string, args ...any) problem.Trouble {
+		return problem.Trouble{Kind: kind, Text: fmt.Sprintf(format, args...)}
 	}
 	left, runs := s.groups[g].marked && failures > 0, s.cluster.Running(g) && !s.cluster.Maintenance()
 	const isUnknown = "the health of %s on %s is unknown"
@@ -140,11 +118,11 @@ func (s *Supervisor) trouble(i int) model.Trouble {
 	case runs && overdue:
 		return trouble(KindUnknown, isUnknown, service, node).Quote(": ", cmp.Or(m.stall, "its check is overdue"))
 	case m.State == monitor.Recovering:
-		return trouble(KindRecovering, "%s accepts no clients on %s", service, node).Quote(": ", m.Warning)
+		return trouble(model.KindRecovering, "%s accepts no clients on %s", service, node).Quote(": ", m.Warning)
 	case m.Warning != "":
 		return trouble(KindDegraded, "%s works on %s, but its check warns", service, node).Quote(": ", m.Warning)
 	}
-	return model.Trouble{}
+	return problem.Trouble{}
 }
 
 // label is what messages call the group of monitor i.
@@ -160,7 +138,7 @@ func (s *Supervisor) title(i int) string {
 // and has not seen the group pass its checks since.
 func (s *Supervisor) failedElsewhere(i int) bool {
 	name, key := s.names(i)
-	moved := func(c CheckView) bool { return c.Group == key && c.Resource == name && c.State == stateMoved }
+	moved := func(c model.CheckView) bool { return c.Group == key && c.Resource == name && c.State == stateMoved }
 	return slices.ContainsFunc(s.Others, func(node int) bool {
 		return s.cluster.Alive(node) && !s.Offers(node, s.Monitors[i].Group) && slices.ContainsFunc(s.peers[node].fails, moved)
 	})

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Field is a bitmap of the virtual IPs that a node has, over all resources in the order of haresources. Each hex digit

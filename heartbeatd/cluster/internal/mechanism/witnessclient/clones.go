@@ -2,7 +2,8 @@ package witnessclient
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/clone"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -38,7 +39,7 @@ func (c *Client) StayVisible() {
 }
 
 // CloneTroubles reports the other machine. Unless this one is refused, that ends when the witness no longer answers.
-func (c *Client) CloneTroubles() []model.Trouble {
+func (c *Client) CloneTroubles() []problem.Trouble {
 	outcome := "the witness refuses that machine"
 	switch {
 	case c.clone.addr == "", !c.clone.refused && !c.Reachable():
@@ -49,5 +50,5 @@ func (c *Client) CloneTroubles() []model.Trouble {
 		outcome = "it can take the vote in the bucket"
 	}
 	text := "a second machine (" + c.clone.addr + ") uses the node name " + c.cfg.Node + ", and " + outcome + clone.Remedy
-	return []model.Trouble{{Kind: clone.KindDuplicate, Subject: c.cfg.Node, Text: text, Critical: c.clone.refused}}
+	return []problem.Trouble{{Kind: clone.KindDuplicate, Subject: c.cfg.Node, Text: text, Critical: c.clone.refused}}
 }

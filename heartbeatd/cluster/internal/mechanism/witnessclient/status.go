@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -42,10 +43,10 @@ func (c *Client) ReportOutage() {
 }
 
 // Troubles lists the reasons why the loss of a node would not be handled properly now.
-func (c *Client) Troubles() (list []model.Trouble) {
+func (c *Client) Troubles() (list []problem.Trouble) {
 	now, p, witness := c.facts.Now(), c.facts.Peer(), c.witness
 	add := func(kind, subject, format string, a ...any) {
-		list = append(list, model.Trouble{Kind: kind, Subject: subject, Text: fmt.Sprintf(format, a...)})
+		list = append(list, problem.Trouble{Kind: kind, Subject: subject, Text: fmt.Sprintf(format, a...)})
 	}
 	lasts := func(since time.Time) bool { return !since.IsZero() && now.Sub(since) >= c.timeout() }
 	switch {

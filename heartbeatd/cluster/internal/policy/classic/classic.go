@@ -13,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/failover"
@@ -25,6 +24,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -134,7 +134,7 @@ func (o *classes) becomeOurs(cl, taken model.Class) { o.held, o.took = o.held|cl
 func (o *classes) becomeFree(cl model.Class) { o.held, o.took = o.held&^cl, o.took&^cl }
 
 // Restore continues with what the previous incarnation held.
-func (c *Policy) Restore(saved policy.Saved) {
+func (c *Policy) Restore(saved model.Saved) {
 	c.held, c.took = saved.Held, saved.Took
 	if saved.Found {
 		// A killed daemon has left these groups running. This node holds them, but a peer that has taken them over since has the
@@ -329,9 +329,9 @@ func (c *Policy) Idle() bool {
 	return c.standby.state == standbyNot && (c.state == policy.Stable || c.state == policy.Received)
 }
 
-func (c *Policy) Saved() policy.Saved {
+func (c *Policy) Saved() model.Saved {
 	// Leftovers that are still unresolved remain leftovers for the next incarnation.
-	s := policy.Saved{Held: c.held, Took: c.took, Found: c.adopted != model.HoldNone}
+	s := model.Saved{Held: c.held, Took: c.took, Found: c.adopted != model.HoldNone}
 	s.Groups = c.cfg.KeysOf(c.groups.KeptOverRestart())
 	return s
 }

@@ -3,9 +3,9 @@ package classic
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 func (c *Policy) Holds(g int) bool { return c.held&c.classOf(g) != 0 }

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 

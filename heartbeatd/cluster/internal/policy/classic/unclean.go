@@ -2,9 +2,9 @@ package classic
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file handles a peer that restarts within deadtime without a clean shutdown. After a crash and a boot it runs nothing.

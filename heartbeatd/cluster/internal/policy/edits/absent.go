@@ -5,17 +5,14 @@ import (
 	"fmt"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // This file starts the resources that a running group lacks: those that an edit has added, and those that a peer still
 // had when the group started. Until the gate has let such a resource through, it is absent: no monitor checks it, and no
 // restart or restore starts it.
-
-// KindCompleting is the problem of a group whose new resources are about to run.
-const KindCompleting = "group_completing"
 
 // CompleteGroups queues the starts of absent resources. It needs no timer of its own, because each heartbeat runs it.
 func (ap *Applier) CompleteGroups() {
@@ -43,11 +40,11 @@ func (ap *Applier) completable(g int) (resources []int) {
 // completionLimit is how long the start of absent resources counts as a normal transition.
 const completionLimit = 30 * time.Second
 
-func (ap *Applier) Troubles() (list []model.Trouble) {
+func (ap *Applier) Troubles() (list []problem.Trouble) {
 	for g := range ap.groups.Here {
 		h, group := &ap.groups.Here[g], &ap.cfg.Groups[g]
 		if h.State == model.GroupStopped && h.Reason == groups.StoppedOnRequest && ap.policy.Holds(g) && !ap.life.InMaintenance() {
-			list = append(list, model.Trouble{Kind: "stopped_by_operator", Subject: group.Key,
+			list = append(list, problem.Trouble{Kind: "stopped_by_operator", Subject: group.Key,
 				Text: fmt.Sprintf("group %s was stopped by hand on %s", model.WithoutParameters(group.Label()), ap.cfg.Node),
 			}.Advise(problem.InBrackets, `"ResourceManager takegroup" on that node starts it`))
 		}
@@ -57,7 +54,7 @@ func (ap *Applier) Troubles() (list []model.Trouble) {
 		if j := ap.groups.Jobs.Of(g); len(h.Absent) == 0 && (j == nil || len(j.Start) == 0) {
 			continue
 		}
-		t := model.Trouble{Kind: "resource_not_started", Subject: group.Key}
+		t := problem.Trouble{Kind: "resource_not_started", Subject: group.Key}
 		switch _, withheld, b := ap.gate.Divide(g); {
 		case h.Reason != "":
 			t.Critical, t.Text = true, fmt.Sprintf("group %s is incomplete on %s", model.WithoutParameters(group.Label()), ap.cfg.Node)
@@ -68,16 +65,16 @@ func (ap *Applier) Troubles() (list []model.Trouble) {
 		case ap.clock.Now.Sub(model.Later(h.CompletingSince, ap.clock.Started)) > completionLimit:
 			t.Text = fmt.Sprintf("the start of %s has not finished on %s", model.WithoutParameters(group.Resources[ap.groups.Unstarted(g)[0]]), ap.cfg.Node)
 		default:
-			t.Kind, t.Text = KindCompleting, fmt.Sprintf("group %s is getting its new resources on %s", model.WithoutParameters(group.Label()), ap.cfg.Node)
+			t.Kind, t.Text = model.KindCompleting, fmt.Sprintf("group %s is getting its new resources on %s", model.WithoutParameters(group.Label()), ap.cfg.Node)
 		}
 		list = append(list, t)
 	}
 	if running := ap.groups.Jobs.Running; ap.life.Reloading && len(running) > 0 && running[0] != ap.selfstop.Pause.Job {
-		list = append(list, model.Trouble{Kind: "reload_waiting", Subject: ap.cfg.Node,
+		list = append(list, problem.Trouble{Kind: "reload_waiting", Subject: ap.cfg.Node,
 			Text: fmt.Sprintf("the reload of %s waits for the scripts of %s", ap.cfg.Node, cmp.Or(ap.cfg.GroupLabels(running[0].Groups), "removed resources"))})
 	}
 	if ap.groups.Leftovers.Failed() {
-		list = append(list, model.Trouble{Kind: "removal_failed", Subject: ap.cfg.Node, Critical: true,
+		list = append(list, problem.Trouble{Kind: "removal_failed", Subject: ap.cfg.Node, Critical: true,
 			Text: fmt.Sprintf("resources that were removed from haresources may still run on %s", ap.cfg.Node),
 		}.Quote(": ", ap.groups.Leftovers.Failure).Advise(problem.InBrackets, "fix that, then run hb cleanup"))
 	}

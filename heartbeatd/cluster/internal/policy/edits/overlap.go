@@ -4,9 +4,9 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/holdings"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
 )
 

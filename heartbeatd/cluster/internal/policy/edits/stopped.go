@@ -1,7 +1,7 @@
 package edits
 
 import (
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // ApplyStoppedLines stops, parks and resumes groups. It needs no timer of its own, because each heartbeat runs it.

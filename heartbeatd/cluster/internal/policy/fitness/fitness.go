@@ -9,20 +9,20 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/failedops"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Outlet is what this package can request of the node.
 type Outlet interface {
-	OwnTroubles() []model.Trouble
+	OwnTroubles() []problem.Trouble
 }
 
 // Judge decides whether a node can serve a group.
@@ -83,7 +83,7 @@ func (fj *Judge) Of(p *roster.Peer, groups ...int) Result {
 	return fj.Given(p, fj.TroublesOf(p), groups)
 }
 
-func (fj *Judge) TroublesOf(p *roster.Peer) []model.Trouble {
+func (fj *Judge) TroublesOf(p *roster.Peer) []problem.Trouble {
 	list := p.Report.Troubles
 	if p == fj.roster.Self {
 		list = fj.out.OwnTroubles()
@@ -94,13 +94,13 @@ func (fj *Judge) TroublesOf(p *roster.Peer) []model.Trouble {
 	if p != fj.roster.Self {
 		list = append(slices.Clip(list), fj.files.Troubles(p.Index)...)
 		if fj.files.Pending(p.Index) {
-			list = append(list, model.Trouble{Kind: filecompare.KindDrift, Text: "the files of " + fj.cfg.Node + " and " + p.Name + " are still being compared"})
+			list = append(list, problem.Trouble{Kind: model.KindDrift, Text: "the files of " + fj.cfg.Node + " and " + p.Name + " are still being compared"})
 		}
 	}
 	return list
 }
 
-func (fj *Judge) Given(p *roster.Peer, troubles []model.Trouble, groups []int) (worst Result) {
+func (fj *Judge) Given(p *roster.Peer, troubles []problem.Trouble, groups []int) (worst Result) {
 	note := func(g Grade, why string) {
 		if g > worst.Grade {
 			worst = Result{g, why}
@@ -126,7 +126,7 @@ func (fj *Judge) Given(p *roster.Peer, troubles []model.Trouble, groups []int) (
 			concerns := func() bool {
 				return t.Subject == group.Key || t.Subject == model.OneField(group.Key) || slices.Contains(group.Announced, t.Subject)
 			}
-			if t.Kind == filecompare.KindDrift || slices.Contains(doubtfulKinds, t.Kind) && concerns() {
+			if t.Kind == model.KindDrift || slices.Contains(doubtfulKinds, t.Kind) && concerns() {
 				note(Doubtful, t.Text)
 			}
 		}
@@ -135,7 +135,7 @@ func (fj *Judge) Given(p *roster.Peer, troubles []model.Trouble, groups []int) (
 }
 
 // judgeMirror needs a mirror between this node and the group's owner, or between this node as the owner and p.
-func (fj *Judge) judgeMirror(p *roster.Peer, g int, m mirror.MirrorView) (Grade, string) {
+func (fj *Judge) judgeMirror(p *roster.Peer, g int, m model.MirrorView) (Grade, string) {
 	disk := m.PeerDisk
 	if p == fj.roster.Self {
 		disk = m.Disk
@@ -160,12 +160,12 @@ func (fj *Judge) HasFailureMark(p *roster.Peer, g int) bool {
 // judgeUnassigned judges a mirror that no group names. Such a mirror can keep a group from moving, but takes no part in the
 // arbitration. Group g is assumed to use m if both can be active on one node. A group that names a mirror of its own probably
 // does not, so it may still fail over.
-func (fj *Judge) judgeUnassigned(p *roster.Peer, g int, m mirror.MirrorView) (Grade, string) {
+func (fj *Judge) judgeUnassigned(p *roster.Peer, g int, m model.MirrorView) (Grade, string) {
 	if m.Primary == (p == fj.roster.Self) {
 		return Fit, ""
 	}
 	result, why := fj.judgeMirror(p, g, m)
-	if slices.ContainsFunc(fj.storage.Mirrors, func(own mirror.MirrorView) bool { return own.Group == fj.cfg.Groups[g].Key }) {
+	if slices.ContainsFunc(fj.storage.Mirrors, func(own model.MirrorView) bool { return own.Group == fj.cfg.Groups[g].Key }) {
 		result = min(result, Doubtful)
 	}
 	return result, why + " (no group names this mirror, so any group may use it)"

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/failover"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/gate"
@@ -17,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -281,8 +281,8 @@ func (l *Policy) Stop() {
 	l.groups.Enqueue(model.Release, l.groups.All(), false, l.out.Released)
 }
 
-func (l *Policy) Saved() policy.Saved {
-	return policy.Saved{Groups: l.cfg.KeysOf(l.groups.KeptOverRestart())}
+func (l *Policy) Saved() model.Saved {
+	return model.Saved{Groups: l.cfg.KeysOf(l.groups.KeptOverRestart())}
 }
 
 func (l *Policy) Timers() {

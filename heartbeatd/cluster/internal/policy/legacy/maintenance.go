@@ -3,9 +3,9 @@ package legacy
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 func (l *Policy) BeginMaintenance() { clear(l.asking) }

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -372,8 +372,8 @@ func (k *Policy) releaseEarly(i int) {
 
 func (k *Policy) Idle() bool { return k.state == policy.Stable }
 
-func (k *Policy) Saved() policy.Saved {
-	s := policy.Saved{PerGroup: k.pair() != nil}
+func (k *Policy) Saved() model.Saved {
+	s := model.Saved{PerGroup: k.pair() != nil}
 	for i := range k.placed {
 		if k.placed[i].held && k.placed[i].pinned {
 			s.Pinned = append(s.Pinned, k.cfg.Groups[i].Key)

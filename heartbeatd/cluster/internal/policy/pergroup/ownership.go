@@ -1,9 +1,9 @@
 package pergroup
 
 import (
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 func (k *Policy) Holds(g int) bool   { return k.placed[g].held }

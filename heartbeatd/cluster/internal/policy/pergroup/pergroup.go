@@ -13,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/clone"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/failover"
@@ -24,6 +23,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/random"
 )
@@ -158,7 +158,7 @@ func (k *Policy) nameGroups() {
 }
 
 // Restore continues with what the previous incarnation held.
-func (k *Policy) Restore(saved policy.Saved) {
+func (k *Policy) Restore(saved model.Saved) {
 	for i, g := range k.cfg.Groups {
 		if saved.Runs(i, g.Key) || saved.Lines != nil && saved.Lines[i].Stopped {
 			k.placed[i].held, k.placed[i].took = true, saved.Found

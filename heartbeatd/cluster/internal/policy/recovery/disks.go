@@ -6,11 +6,9 @@ import (
 
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // ReleaseStale releases a group that this node has got before it knew of its stale copy, or while the peer was down.
@@ -104,8 +102,7 @@ func (rr *Rules) storageEvidence(g int) (e arbiter.Storage, resource string) {
 	if !rr.groups.MayRun(g) || rr.life.InMaintenance() || rr.cfg.FailedStay {
 		return e, ""
 	}
-	for i := range rr.storage.Mirrors {
-		m := &rr.storage.Mirrors[i]
+	for _, m := range rr.storage.Mirrors {
 		if m.Group != rr.cfg.Groups[g].Key {
 			continue
 		}
@@ -134,7 +131,7 @@ func (rr *Rules) storageEvidence(g int) (e arbiter.Storage, resource string) {
 	return e, resource
 }
 
-func evictedPeer(m mirror.MirrorView) bool {
+func evictedPeer(m model.MirrorView) bool {
 	return m.Primary && m.Evicted != "" && m.Disk == "UpToDate" && !m.Connected()
 }
 
@@ -146,7 +143,7 @@ func (rr *Rules) recallStandby(g int) {
 		return
 	}
 	failsHere := rr.services.Failing(g) || rr.carriers.Lacks(rr.roster.Self.Index, g) || !rr.ipfail.Next().IsZero() && !rr.clientnet.ReachesAll()
-	failsThere := rr.services.Results(p.Index).At(g) == supervise.CheckFailed || !rr.storage.Copies.PeerCanServe()
+	failsThere := rr.services.Results(p.Index).At(g) == model.CheckFailed || !rr.storage.Copies.PeerCanServe()
 	failsThere = failsThere && rr.storage.Copies.PeerHasDisks() && rr.roster.MayRunOn(p, g) && rr.clientnet.ReachesAll()
 	if !failsHere && !failsThere {
 		return

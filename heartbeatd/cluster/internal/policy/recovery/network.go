@@ -3,7 +3,7 @@ package recovery
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/apiclient"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/ipfail"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 

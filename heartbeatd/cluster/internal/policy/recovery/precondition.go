@@ -3,9 +3,9 @@ package recovery
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -22,7 +22,7 @@ func (rr *Rules) PreconditionOf(g int, faulty []int) groups.Precondition {
 
 // lacksPrecondition reports whether a mirror of group g has no current data, or one of its virtual IPs has no network.
 func (rr *Rules) lacksPrecondition(g int) bool {
-	return rr.carriers.Lacks(rr.roster.Self.Index, g) || slices.ContainsFunc(rr.storage.Mirrors, func(m mirror.MirrorView) bool {
+	return rr.carriers.Lacks(rr.roster.Self.Index, g) || slices.ContainsFunc(rr.storage.Mirrors, func(m model.MirrorView) bool {
 		return m.Group == rr.cfg.Groups[g].Key && !m.HasData()
 	})
 }

@@ -12,9 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/failedops"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/ipfail"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/supervise"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy"
 	"example.org/classicha.git/heartbeatd/cluster/internal/policy/fitness"
@@ -26,6 +24,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
@@ -120,14 +119,14 @@ func (rr *Rules) MayRestore(g int) bool {
 }
 
 func (rr *Rules) PeerHasData(g int) bool {
-	return !slices.ContainsFunc(rr.storage.MirrorsWith(g), func(m mirror.MirrorView) bool { return !rr.storage.PeerHasData(m) })
+	return !slices.ContainsFunc(rr.storage.MirrorsWith(g), func(m model.MirrorView) bool { return !rr.storage.PeerHasData(m) })
 }
 
 func (rr *Rules) FailoverObstacle(g int) string {
 	switch {
 	case rr.cfg.FailedStay:
 		return `"emergency exit" keeps a failed group on its node`
-	case slices.ContainsFunc(rr.storage.MirrorsWith(g), func(m mirror.MirrorView) bool { return !rr.storage.PeerReachesData(m) }):
+	case slices.ContainsFunc(rr.storage.MirrorsWith(g), func(m model.MirrorView) bool { return !rr.storage.PeerReachesData(m) }):
 		return "the peer's DRBD disk may not be up to date"
 	case rr.cfg.Mutated(mutation.LeaveAnyway):
 		return ""
@@ -164,7 +163,7 @@ func (rr *Rules) PeerCanReplace() bool {
 	}
 	p := rr.roster.Other()
 	for g, group := range rr.cfg.Groups {
-		behind := func(m mirror.MirrorView) bool { return m.Group == group.Key && !rr.storage.PeerReportsData(m) }
+		behind := func(m model.MirrorView) bool { return m.Group == group.Key && !rr.storage.PeerReportsData(m) }
 		if rr.groups.MayRun(g) && (!rr.roster.Allowed(p, g) || rr.carriers.Lacks(p.Index, g) || slices.ContainsFunc(rr.storage.Mirrors, behind)) {
 			return false
 		}

@@ -10,7 +10,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/clone"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/witnessclient"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/safety/selfstop"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
@@ -20,6 +19,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/storage"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Voter takes part in the vote of the witness.

@@ -5,9 +5,8 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -64,7 +63,7 @@ func (f *Controller) OverrideCommands(p *roster.Peer, risk arbiter.Risk) (comman
 	if !f.life.Joined || p.Stays() || f.votes.Returning(p) || f.votes.Configured() && !p.ShutDown() && f.roster.Recent(f.votes.Of(p).LastStatus) || f.storage.PeerConnected() {
 		return nil
 	}
-	if slices.ContainsFunc(f.storage.Mirrors, func(m mirror.MirrorView) bool { return arbiter.NoCopy(m.Disk) && !f.groups.MirrorIsIdle(m) }) {
+	if slices.ContainsFunc(f.storage.Mirrors, func(m model.MirrorView) bool { return arbiter.NoCopy(m.Disk) && !f.groups.MirrorIsIdle(m) }) {
 		return nil // Only p has the data.
 	}
 	force := ""

@@ -7,10 +7,10 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/fencing"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -39,12 +39,12 @@ func (f *Controller) FenceEvidence(p *roster.Peer) arbiter.Fence {
 	e.Dead, e.Returning = p.Status == model.StatusDead, f.sparesReturning(p)
 	e.Unclean, e.MayExplain = p.Unclean.Classes != model.HoldNone, !p.Unclean.Until.IsZero()
 	e.Exempt = f.Awaits(p) || f.life.Withdrawn != ""
-	e.Suspended, e.Connected = slices.ContainsFunc(f.storage.Mirrors, mirror.MirrorView.AwaitsFencing), f.storage.PeerConnected()
+	e.Suspended, e.Connected = slices.ContainsFunc(f.storage.Mirrors, model.MirrorView.AwaitsFencing), f.storage.PeerConnected()
 	e.Replaceable = f.groups.RunsSomething() && f.storage.Copies != nil && f.storage.Copies.PeerHasDisks()
 	e.PeerServes, e.Status = f.reports.Serves(p), t.Status(p.HeardAt)
 	e.Rank, e.CutOff, e.PeerGivesWay = f.policy.FenceRank(p), t.CutOff || f.storage.LacksData(), p.GivesWay
 	e.PeerWouldFence = p.FencesAfterDelay() && !t.Booting() &&
-		!slices.ContainsFunc(p.Report.Troubles, func(t model.Trouble) bool { return strings.HasPrefix(t.Kind, "fence_") })
+		!slices.ContainsFunc(p.Report.Troubles, func(t problem.Trouble) bool { return strings.HasPrefix(t.Kind, "fence_") })
 	e.Unreachable = t.CutOff && f.storage.LeaseResumesWrites() && !f.clientnet.LostAt(f.clientnet.RecentPing()).IsZero()
 	if !p.HeardAt.IsZero() && p.HeardAt.Before(f.clock.Started.Add(model.StartupTime+f.cfg.Keepalive)) {
 		e.PeerLag = max(f.cfg.Deadtime+model.StartupMargin-max(p.Deadtime, f.cfg.Deadtime), 0)

@@ -4,10 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file implements wait_for_peer. A peer that this incarnation has never heard may be active behind a broken link, so its
@@ -75,7 +74,7 @@ func (f *Controller) WaitText(p *roster.Peer, here string) string {
 		return fmt.Sprintf("%s seems to run with another secret, so %s starts nothing that it may run: make authkeys the same and reload", p.Name, f.cfg.Node)
 	}
 	limit := "for " + f.waitLimit().Sub(f.clock.Now).Round(time.Second).String()
-	if f.cfg.WaitForPeer >= settings.WaitForever {
+	if f.cfg.WaitForPeer >= model.WaitForever {
 		limit = "until it is heard"
 	}
 	return fmt.Sprintf("%s was not heard since this start: what it may run is not started %s, %s (wait_for_peer)", p.Name, here, limit)

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
@@ -58,14 +58,14 @@ var remedies = map[Reason]string{
 }
 
 // ExplainAs is like Explain, but refers to this node by the name self.
-func (t *Gate) ExplainAs(self string, g int, b Blocker) model.Trouble {
+func (t *Gate) ExplainAs(self string, g int, b Blocker) problem.Trouble {
 	if b.Reason == problem.ReasonCopy {
 		if resource := t.storage.LeftToPeer(g); resource != "" && t.storage.CopyObstacle(g) == "" {
-			return model.Trouble{Text: arbiter.Ceded.On(self).AboutMirror(b.Peer.Name, resource)}
+			return problem.Trouble{Text: arbiter.Ceded.On(self).AboutMirror(b.Peer.Name, resource)}
 		}
 		return t.storage.ExplainCopy(self, g)
 	}
-	return model.Trouble{Text: t.fact(self, g, b)}.Advise(problem.AfterSemicolon, remedies[b.Reason])
+	return problem.Trouble{Text: t.fact(self, g, b)}.Advise(problem.AfterSemicolon, remedies[b.Reason])
 }
 
 func (t *Gate) fact(self string, g int, b Blocker) string {

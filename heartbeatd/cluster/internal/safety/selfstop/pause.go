@@ -5,9 +5,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Pause is the state of no_quorum_pause. A pause occupies the job queue from PauseGroups to GroupsResumed, so that no monitor,
@@ -51,7 +50,7 @@ func (sg *Guard) blocksPeer() bool {
 }
 
 // acceptsWrites reports whether a process outside the paused groups could still change the mirror.
-func acceptsWrites(m mirror.MirrorView) bool {
+func acceptsWrites(m model.MirrorView) bool {
 	return !m.AwaitsFencing() && (m.Connected() || !arbiter.NoCopy(m.Disk))
 }
 

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Network is the network of the clients, as this node sees it.

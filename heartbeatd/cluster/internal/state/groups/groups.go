@@ -16,11 +16,12 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Policy is what this package needs of policy.Policy, which documents the methods.
@@ -233,10 +234,10 @@ func (tb *Table) Monitored(g int) bool {
 	return slices.ContainsFunc(tb.cfg.Monitors, func(m model.Monitor) bool { return m.Group == g })
 }
 
-func (tb *Table) InterruptedTroubles() (list []model.Trouble) {
+func (tb *Table) InterruptedTroubles() (list []problem.Trouble) {
 	for g := range tb.Here {
 		if key := tb.cfg.Groups[g].Key; tb.Here[g].Interrupted && !tb.Jobs.Pending(g) {
-			list = append(list, model.Trouble{Kind: "group_incomplete", Subject: key, Critical: true,
+			list = append(list, problem.Trouble{Kind: "group_incomplete", Subject: key, Critical: true,
 				Text: "group " + tb.cfg.Groups[g].Label() + " runs only in part on " + tb.cfg.Node + " because heartbeat was killed; it is completed once no other node can have it"})
 		}
 	}

@@ -3,7 +3,7 @@ package groups
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // Queue runs the scripts of groups. The jobs of one group run in the order in which they were requested, so that a

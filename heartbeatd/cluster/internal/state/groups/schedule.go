@@ -3,7 +3,7 @@ package groups
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // This file decides when a queued job may begin. With Heartbeat's order, one job runs at a time. With independent

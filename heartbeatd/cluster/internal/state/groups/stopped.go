@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -20,7 +20,7 @@ import (
 // starts the group once it is parked on no peer.
 
 // MirrorIsIdle reports whether m belongs to no group, or to a disabled one.
-func (tb *Table) MirrorIsIdle(m mirror.MirrorView) bool {
+func (tb *Table) MirrorIsIdle(m model.MirrorView) bool {
 	g := tb.cfg.Layout.GroupIndex(m.Group)
 	return g < 0 || tb.Disabled(g)
 }

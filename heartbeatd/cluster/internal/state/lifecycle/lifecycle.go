@@ -13,9 +13,9 @@ package lifecycle
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/maintenance"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // State is where this node is in its life cycle.
@@ -23,7 +23,7 @@ type State struct {
 	Joined        bool
 	Exiting       bool   // the daemon will exit or execute itself again
 	Withdrawn     string // why this machine has given up its node name to another one, or ""
-	Maintenance   maintenance.Mode
+	Maintenance   model.Maintenance
 	Phase         Phase
 	Halting       bool // This node has lost quorum, so it stops all groups and restarts its daemon.
 	Reloading     bool // A reload is waiting until the node is idle.
@@ -59,8 +59,8 @@ func (s *State) Exit()                  { s.Exiting = true }
 func (s *State) Withdraw(reason string) { s.Withdrawn = reason }
 
 // EnterMaintenance begins maintenance mode, resumes it after a restart, or changes its reason.
-func (s *State) EnterMaintenance(m maintenance.Mode) { s.Maintenance = m }
-func (s *State) LeaveMaintenance()                   { s.Maintenance = maintenance.Mode{} }
+func (s *State) EnterMaintenance(m model.Maintenance) { s.Maintenance = m }
+func (s *State) LeaveMaintenance()                    { s.Maintenance = model.Maintenance{} }
 
 // CompleteInitialStart reports whether this is the first call.
 func (s *State) CompleteInitialStart() (first bool) {

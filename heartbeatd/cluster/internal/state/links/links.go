@@ -10,9 +10,9 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/ipfail"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/linkhealth"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/filecompare"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/holdings"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // This file compares what must be equal on all nodes: haresources, haext.cf, and the nodes, auto_failback and timings of ha.cf.
@@ -82,9 +82,9 @@ func (x *Exchange) compare(p *roster.Peer, theirs string) (differences []roster.
 }
 
 // DriftTrouble puts a difference into words. It names both nodes, because it may be read on any machine.
-func (x *Exchange) DriftTrouble(p *roster.Peer, d roster.Difference) model.Trouble {
+func (x *Exchange) DriftTrouble(p *roster.Peer, d roster.Difference) problem.Trouble {
 	fact, remedy := x.describeDrift(p, d, "on "+x.cfg.Node)
-	return model.Trouble{Node: p.Name, Kind: filecompare.KindDrift, Subject: d.File(), Fact: fact, Text: fact + ": " + remedy} // The status offers "hb apply" instead.
+	return problem.Trouble{Node: p.Name, Kind: model.KindDrift, Subject: d.File(), Fact: fact, Text: fact + ": " + remedy} // The status offers "hb apply" instead.
 }
 
 func (x *Exchange) describeDrift(p *roster.Peer, d roster.Difference, here string) (fact, remedy string) {

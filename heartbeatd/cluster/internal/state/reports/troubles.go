@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
-
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 )
 
 // maxTroubles and maxTrouble bound what is sent.
@@ -23,7 +22,7 @@ const FieldKinds = "hbd_kinds"
 // FieldParts has the lengths of the parts of each entry of FieldTroubles, with a | between them.
 const FieldParts = "hbd_parts"
 
-func WriteTroubles(list []model.Trouble) string {
+func WriteTroubles(list []problem.Trouble) string {
 	var b strings.Builder
 	for i, t := range list[:min(len(list), maxTroubles)] {
 		if i > 0 {
@@ -39,16 +38,16 @@ func WriteTroubles(list []model.Trouble) string {
 	return b.String()
 }
 
-func readTroubles(s string) (list []model.Trouble) {
+func readTroubles(s string) (list []problem.Trouble) {
 	for w := range strings.SplitSeq(s, "|") {
 		if len(w) > 1 && len(list) < maxTroubles {
-			list = append(list, model.Trouble{Text: strings.ToValidUTF8(w[1:min(len(w), maxTrouble+1)], ""), Critical: w[0] == '!'})
+			list = append(list, problem.Trouble{Text: strings.ToValidUTF8(w[1:min(len(w), maxTrouble+1)], ""), Critical: w[0] == '!'})
 		}
 	}
 	return list
 }
 
-func WriteKinds(list []model.Trouble) string {
+func WriteKinds(list []problem.Trouble) string {
 	entries := make([]string, len(list))
 	for i, t := range list {
 		entries[i] = cmp.Or(t.Kind, model.KindOther) + ":" + model.OneField(t.Subject)
@@ -57,7 +56,7 @@ func WriteKinds(list []model.Trouble) string {
 }
 
 // readKinds completes the troubles that came in the same message. A field that does not match them is ignored.
-func readKinds(field string, list []model.Trouble) {
+func readKinds(field string, list []problem.Trouble) {
 	entries := strings.SplitN(field, "|", maxTroubles+1)
 	if len(entries) != len(list) {
 		return
@@ -69,12 +68,12 @@ func readKinds(field string, list []model.Trouble) {
 	}
 }
 
-func WriteParts(list []model.Trouble) string {
-	entries := model.Map(list, func(t model.Trouble) string { return t.Lengths(model.OneField(t.Text)) })
+func WriteParts(list []problem.Trouble) string {
+	entries := model.Map(list, func(t problem.Trouble) string { return t.Lengths(model.OneField(t.Text)) })
 	return strings.TrimRight(strings.Join(entries, "|"), "|")
 }
 
-func readParts(field string, list []model.Trouble) {
+func readParts(field string, list []problem.Trouble) {
 	for i := 0; i < len(list) && field != ""; i++ {
 		var lengths string
 		lengths, field, _ = strings.Cut(field, "|")
@@ -89,13 +88,13 @@ func validKind(kind string) bool {
 
 // Limit returns at most maxTroubles problems of a node. If there are more, the critical ones are kept and the last
 // entry counts the rest.
-func Limit(node string, list []model.Trouble) []model.Trouble {
+func Limit(node string, list []problem.Trouble) []problem.Trouble {
 	if len(list) <= maxTroubles {
 		return list
 	}
-	warnings := slices.DeleteFunc(slices.Clone(list), func(t model.Trouble) bool { return t.Critical })
-	list = append(slices.DeleteFunc(list, func(t model.Trouble) bool { return !t.Critical }), warnings...)
+	warnings := slices.DeleteFunc(slices.Clone(list), func(t problem.Trouble) bool { return t.Critical })
+	list = append(slices.DeleteFunc(list, func(t problem.Trouble) bool { return !t.Critical }), warnings...)
 	rest := list[maxTroubles-1:]
 	text := fmt.Sprintf("%s has %d more problems", node, len(rest))
-	return append(list[:maxTroubles-1], model.Trouble{Kind: "more_problems", Text: text, Critical: rest[0].Critical}.Advise(problem.AfterSemicolon, "hb mon on that node lists them"))
+	return append(list[:maxTroubles-1], problem.Trouble{Kind: "more_problems", Text: text, Critical: rest[0].Critical}.Advise(problem.AfterSemicolon, "hb mon on that node lists them"))
 }

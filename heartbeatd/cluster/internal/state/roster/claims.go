@@ -3,7 +3,7 @@ package roster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // GroupClaims is what a peer has reported about each group.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 func (r *Roster) PeerLate() bool { return r.clock.Now.Sub(r.Other().HeardAt) > r.cfg.Keepalive*3/2 }

@@ -5,21 +5,21 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/maintenance"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Report has the fields that a heartbeatd peer adds to Heartbeat's messages.
 type Report struct {
 	Due time.Time // A peer that has sent no report by this time runs a release without reports.
 
-	Seq           uint64          // the sequence number of the message
-	At            time.Time       // when the message arrived
-	Runs          string          // a letter for each group; empty if unknown, or if its haresources differs
-	Troubles      []model.Trouble // Their field Node is not set.
+	Seq           uint64            // the sequence number of the message
+	At            time.Time         // when the message arrived
+	Runs          string            // a letter for each group; empty if unknown, or if its haresources differs
+	Troubles      []problem.Trouble // Their field Node is not set.
 	Differences   []Difference
-	Maintenance   maintenance.Mode
+	Maintenance   model.Maintenance
 	SendsAlerts   bool // it has Config.Alerts
 	DelaysFencing bool // it has a FenceDelay
 

@@ -23,10 +23,10 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/linkhealth"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/notify"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 

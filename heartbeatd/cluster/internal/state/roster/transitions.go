@@ -9,7 +9,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/maintenance"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Start begins the heartbeats, with a raised deadtime until EndStartup.
@@ -174,17 +175,17 @@ func (p *Peer) ExpectReport(due time.Time) {
 func (p *Peer) ReportArrived(r Report)             { p.Report = r }
 func (p *Peer) NotePlacesGroups(does bool)         { p.Report.PlacesGroups = does }
 func (p *Peer) NoteLeftRunning(resources []string) { p.Report.LeftRunning = resources }
-func (p *Peer) OverrideMaintenance()               { p.Report.Maintenance = maintenance.Mode{} }
+func (p *Peer) OverrideMaintenance()               { p.Report.Maintenance = model.Maintenance{} }
 func (p *Peer) ReceiveMaintenance(field string) {
 	p.Report.Maintenance, p.KnowsMaintenance = maintenance.Decode(field), field != ""
 }
 
-func (p *Peer) DropTroubles(matches func(model.Trouble) bool) {
+func (p *Peer) DropTroubles(matches func(problem.Trouble) bool) {
 	p.Report.Troubles = slices.DeleteFunc(p.Report.Troubles, matches)
 }
 
 // RecallUnmanaged restores what an earlier incarnation of this node knew of a peer that left its groups running.
-func (p *Peer) RecallUnmanaged(mode maintenance.Mode, holds model.Class, running []bool) {
+func (p *Peer) RecallUnmanaged(mode model.Maintenance, holds model.Class, running []bool) {
 	letters := bytes.Repeat([]byte{model.GroupLetters[model.GroupStopped]}, len(running))
 	for g := range running {
 		if running[g] {

@@ -3,7 +3,7 @@ package roster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
 
 // reportTimeout is how long a new incarnation may take to report what it holds.

@@ -7,9 +7,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
@@ -177,7 +176,7 @@ func (st *State) PeerOverratesCopy() bool {
 	if st.Copies != nil && st.Copies.PeerTracks() {
 		return !st.Copies.Settled()
 	}
-	return slices.ContainsFunc(st.Mirrors, func(m mirror.MirrorView) bool { return !m.Connected() && (m.Primary || m.PeerDisk == "Outdated") })
+	return slices.ContainsFunc(st.Mirrors, func(m model.MirrorView) bool { return !m.Connected() && (m.Primary || m.PeerDisk == "Outdated") })
 }
 
 // fieldGivesWay is in the last status of a node that resets itself. It is no proof of a stop, but the sender will not fence.

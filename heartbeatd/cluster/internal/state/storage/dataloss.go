@@ -6,16 +6,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 )
-
-// DataLoss says whether a failover to this node could lose acknowledged writes of one or more mirrors. The zero value means no.
-type DataLoss struct {
-	Answer arbiter.Risk `json:"answer"`         // no, unknown or yes
-	Text   string       `json:"text,omitempty"` // It gives the reason, and says since when writes are at risk.
-	Since  time.Time    `json:"since,omitzero"` // It is zero if that was before the daemon started.
-}
 
 // noteReplication remembers until when each mirror was in sync. It precedes every change of st.Mirrors.
 func (st *State) noteReplication() {
@@ -30,10 +22,10 @@ func (st *State) noteReplication() {
 }
 
 // DataLoss returns the answer for one DRBD resource of group g.
-func (st *State) DataLoss(g int, resource string) DataLoss {
+func (st *State) DataLoss(g int, resource string) model.DataLoss {
 	volumes, q := st.Mirrors.OfResource(resource), st.votes.Evidence()
 	s := arbiter.Survivor{Disk: copies.DiskOf(volumes), Primary: volumes.Primary(), Guarded: st.cfg.Fencing || st.cfg.ManualFailover}
-	s.Connected = !slices.ContainsFunc(volumes, func(m mirror.MirrorView) bool { return !m.Connected() })
+	s.Connected = !slices.ContainsFunc(volumes, func(m model.MirrorView) bool { return !m.Connected() })
 	if q.Enforced {
 		s.Guarded = q.MayContinue()
 	}
@@ -64,9 +56,9 @@ func (st *State) DataLoss(g int, resource string) DataLoss {
 	}
 	d := s.Decide()
 	if d.Verdict == arbiter.NoLoss {
-		return DataLoss{Answer: d.Verdict}
+		return model.DataLoss{Answer: d.Verdict}
 	}
-	loss, when := DataLoss{Answer: d.Verdict}, "the mirror was last connected, before "+st.clock.Format(st.clock.Started)+","
+	loss, when := model.DataLoss{Answer: d.Verdict}, "the mirror was last connected, before "+st.clock.Format(st.clock.Started)+","
 	if !since.IsZero() {
 		loss.Since, when = st.clock.Now.Add(since.Sub(st.clock.Now)), "about "+st.clock.Format(since)
 	}

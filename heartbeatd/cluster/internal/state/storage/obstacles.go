@@ -5,8 +5,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
@@ -15,24 +14,24 @@ import (
 func (st *State) CopyObstacle(g int) string { return st.ExplainCopy(arbiter.ThisNode, g).Text }
 
 // ExplainCopy is CopyObstacle with self as the name of this node. While the peer boots, it suggests nothing that loses data.
-func (st *State) ExplainCopy(self string, g int) model.Trouble {
+func (st *State) ExplainCopy(self string, g int) problem.Trouble {
 	why, resource := st.copyReason(g)
 	if why == "" {
-		return model.Trouble{}
+		return problem.Trouble{}
 	}
 	p := st.roster.Other()
 	fact, remedy := why.Parts()
 	if p.AwaitsBoot() {
 		remedy = "PEER has been powered on, so wait until it has booted"
 	}
-	return model.Trouble{Text: fact.On(self).AboutMirror(p.Name, resource)}.Advise(problem.AfterSemicolon, remedy.AboutMirror(p.Name, resource))
+	return problem.Trouble{Text: fact.On(self).AboutMirror(p.Name, resource)}.Advise(problem.AfterSemicolon, remedy.AboutMirror(p.Name, resource))
 }
 
 func (st *State) copyReason(g int) (why arbiter.Reason, resource string) {
 	for _, m := range st.Tracked() {
 		p, reverted := st.roster.Other(), m.Record == arbiter.Reverted
 		uses := m.Group == st.cfg.Groups[g].Key || m.Record.Bars() && !st.Copies.Observed()
-		uncompared := func(v mirror.MirrorView) bool {
+		uncompared := func(v model.MirrorView) bool {
 			return (v.Disk == "Consistent" || m.Record == arbiter.Stale && !m.Primary) && (v.PeerDisk == "Diskless" || v.PeerDisk == "Failed") && v.Resource() == m.Name
 		}
 		if uses && (!m.Peer.Barred || m.Record.Bars()) && slices.ContainsFunc(st.Mirrors, uncompared) {
@@ -75,7 +74,7 @@ func (st *State) CannotServe() (why string) {
 		}
 	}
 	for g, group := range st.cfg.Groups {
-		diskless := slices.IndexFunc(st.Mirrors, func(m mirror.MirrorView) bool { return m.Group == group.Key && arbiter.NoCopy(m.Disk) })
+		diskless := slices.IndexFunc(st.Mirrors, func(m model.MirrorView) bool { return m.Group == group.Key && arbiter.NoCopy(m.Disk) })
 		switch {
 		case diskless >= 0 && (!st.roster.Other().Stays() || st.Mirrors[diskless].Primary && st.roster.PeerLate()): // DRBD may not have noticed yet that the peer's disk is gone too.
 			why = arbiter.NoUsableCopy.AboutMirror(st.roster.Other().Name, st.Mirrors[diskless].Resource())
@@ -112,7 +111,7 @@ func (st *State) AwaitsCopyReport(g int) bool {
 	return slices.ContainsFunc(st.Tracked(), func(m *copies.Mirror) bool {
 		// Only a peer that has noticed the lack of its disk can tell whether that disk was ahead.
 		uncompared := !m.Primary && m.Peer.Lead == arbiter.LeadUnknown && st.Copies.PeerTracks() &&
-			slices.ContainsFunc(st.Mirrors.OfResource(m.Name), func(v mirror.MirrorView) bool {
+			slices.ContainsFunc(st.Mirrors.OfResource(m.Name), func(v model.MirrorView) bool {
 				return v.Connected() && v.Disk == "UpToDate" && v.PeerDisk == "Diskless"
 			})
 		unplaced := !st.Copies.Observed() // It may belong to any group.

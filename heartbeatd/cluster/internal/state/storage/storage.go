@@ -13,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/statecount"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/witnessclient"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/clientnet"
@@ -21,6 +20,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/votes"
+	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
 // Policy is what this package needs of policy.Policy, which documents the methods.
@@ -97,14 +98,14 @@ func (st *State) SoleOwner() bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(st.Mirrors, func(m mirror.MirrorView) bool {
+	return !slices.ContainsFunc(st.Mirrors, func(m model.MirrorView) bool {
 		return m.Connected() || m.Disk != "UpToDate" || m.PeerDisk != "Outdated"
 	})
 }
 
 // WritesAlone reports whether a mirror acknowledges writes without its peer.
 func (st *State) WritesAlone() bool {
-	return slices.ContainsFunc(st.Mirrors, func(m mirror.MirrorView) bool { return m.Primary && !m.Connected() && m.Suspended == "" })
+	return slices.ContainsFunc(st.Mirrors, func(m model.MirrorView) bool { return m.Primary && !m.Connected() && m.Suspended == "" })
 }
 
 // PeerBarred returns arbiter.Stop.PeerBarred. Once DRBD has resynced, only the failed promotion keeps the peer from starting
@@ -125,11 +126,11 @@ func (st *State) PeerBarred() bool {
 
 // PeerConnected reports whether DRBD is connected to the peer. Only with two nodes does a connection identify that peer.
 func (st *State) PeerConnected() bool {
-	return len(st.roster.Nodes) == 2 && !st.cfg.Mutated(mutation.FenceConnectedPeer) && slices.ContainsFunc(st.Mirrors, mirror.MirrorView.Connected)
+	return len(st.roster.Nodes) == 2 && !st.cfg.Mutated(mutation.FenceConnectedPeer) && slices.ContainsFunc(st.Mirrors, model.MirrorView.Connected)
 }
 
 func (st *State) MirrorConnected() bool {
-	return slices.ContainsFunc(st.Mirrors, mirror.MirrorView.Connected)
+	return slices.ContainsFunc(st.Mirrors, model.MirrorView.Connected)
 }
 
 func (st *State) InSync(groups []int) bool {
@@ -152,7 +153,7 @@ func (st *State) MirrorsWith(g int) mirror.List {
 }
 
 // PeerHasData reports whether the peer's disk has every acknowledged write, and will still have after a switchover.
-func (st *State) PeerHasData(m mirror.MirrorView) bool {
+func (st *State) PeerHasData(m model.MirrorView) bool {
 	switch {
 	case !arbiter.NoCopy(m.Disk):
 		return m.Whole() && m.Undecided == 0
@@ -164,12 +165,12 @@ func (st *State) PeerHasData(m mirror.MirrorView) bool {
 
 // PeerReachesData also accepts a peer that would have to use this node's disk. Only a failed service moves there, and
 // only with track_copies, which brings the group back if the connection breaks.
-func (st *State) PeerReachesData(m mirror.MirrorView) bool {
+func (st *State) PeerReachesData(m model.MirrorView) bool {
 	return st.PeerHasData(m) || st.Copies != nil && m.Connected() && m.Disk == "UpToDate" && m.Undecided == 0 && m.Suspended == "" && arbiter.NoCopy(m.PeerDisk)
 }
 
 // PeerReportsData reports whether the peer's heartbeats show a current copy.
-func (st *State) PeerReportsData(m mirror.MirrorView) bool {
+func (st *State) PeerReportsData(m model.MirrorView) bool {
 	if st.Copies == nil || !st.Copies.PeerHasDisks() {
 		return false
 	}
@@ -180,25 +181,25 @@ func (st *State) PeerReportsData(m mirror.MirrorView) bool {
 // LacksData reports whether this node is active although only its peer has the data of some mirror. It must then lose a
 // tie-break, because the peer can serve more groups.
 func (st *State) LacksData() bool {
-	return slices.ContainsFunc(st.Mirrors, func(m mirror.MirrorView) bool {
+	return slices.ContainsFunc(st.Mirrors, func(m model.MirrorView) bool {
 		return (arbiter.NoCopy(m.Disk) || m.Disk == "Outdated") && (m.Primary || st.groups.RunsSomething())
 	})
 }
 
 func (st *State) HasPrimary() bool {
-	return slices.ContainsFunc(st.Mirrors, func(m mirror.MirrorView) bool { return m.Primary })
+	return slices.ContainsFunc(st.Mirrors, func(m model.MirrorView) bool { return m.Primary })
 }
 
 // CurrentTroubles returns the problems that p has reported and that may still exist. A node that has stopped cannot
 // withdraw its last report, and it counts as alive until deadtime has passed. A mirror that is connected has no split
 // brain, whatever was true when p sent its report.
-func (st *State) CurrentTroubles(p *roster.Peer) []model.Trouble {
+func (st *State) CurrentTroubles(p *roster.Peer) []problem.Trouble {
 	if p.ShutDown() {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(p.Report.Troubles), func(t model.Trouble) bool {
-		return t.Kind == mirror.KindMirrorSplitBrain &&
-			slices.ContainsFunc(st.Mirrors, func(m mirror.MirrorView) bool { return m.Name == t.Subject && m.Connected() })
+	return slices.DeleteFunc(slices.Clone(p.Report.Troubles), func(t problem.Trouble) bool {
+		return t.Kind == model.KindMirrorSplitBrain &&
+			slices.ContainsFunc(st.Mirrors, func(m model.MirrorView) bool { return m.Name == t.Subject && m.Connected() })
 	})
 }
 
@@ -216,9 +217,9 @@ func (st *State) SetMirrors(list, unassigned mirror.List) {
 
 // UnreportedUnassigned returns the Secondaries about which no peer reports, as when it runs Heartbeat 3.0.6.
 func (st *State) UnreportedUnassigned() mirror.List {
-	return slices.DeleteFunc(slices.Clone(st.Unassigned), func(m mirror.MirrorView) bool {
+	return slices.DeleteFunc(slices.Clone(st.Unassigned), func(m model.MirrorView) bool {
 		return m.Primary || slices.ContainsFunc(st.roster.Others, func(p *roster.Peer) bool {
-			return p.Alive() && slices.ContainsFunc(st.CurrentTroubles(p), func(t model.Trouble) bool { return t.Subject == m.Name })
+			return p.Alive() && slices.ContainsFunc(st.CurrentTroubles(p), func(t problem.Trouble) bool { return t.Subject == m.Name })
 		})
 	})
 }

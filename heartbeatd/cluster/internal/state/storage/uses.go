@@ -6,9 +6,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
@@ -135,7 +134,7 @@ func (st *State) awaitBootingPeer() {
 		return
 	}
 	for _, m := range st.Uses.Mirrors {
-		parted := func(v mirror.MirrorView) bool { return v.SplitBrain && v.Connection == "StandAlone" && !v.Primary }
+		parted := func(v model.MirrorView) bool { return v.SplitBrain && v.Connection == "StandAlone" && !v.Primary }
 		if m.Stale() && slices.ContainsFunc(st.Mirrors.OfResource(m.Name), parted) {
 			st.connectedAt = st.clock.Now
 			st.out.Connect(m.Name)
@@ -210,7 +209,7 @@ func (st *State) CopyWritten(ok bool) {
 }
 
 // NextWrite returns the records if hb_copies must be written now.
-func (st *State) NextWrite(now time.Time) (copies.Records, bool) {
+func (st *State) NextWrite(now time.Time) (model.CopyRecords, bool) {
 	switch {
 	case st.Copies != nil:
 		return st.Copies.NextWrite(now)

@@ -5,8 +5,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
-	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
@@ -15,7 +15,7 @@ const PendingText = "the changed no_quorum and witness settings of haext.cf take
 
 // promise returns the policy and stop time on which the peers may rely if they lose this node now. While a change is pending, it
 // holds for both the old and the new settings.
-func (vt *Tally) promise() settings.Quorum {
+func (vt *Tally) promise() model.Quorum {
 	q := vt.cfg.Quorum
 	shortest := q.Time
 	if next := vt.cfg.NextQuorum; next != nil {

@@ -6,15 +6,9 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
-
-// Promise is what a node has announced that it does when it loses quorum. Its peers persist it. Otherwise a peer that starts
-// during a partition would wait according to its own settings, and take over groups that still run.
-type Promise struct {
-	Keeps  bool          `json:"keeps"`     // it stops nothing: no_quorum freeze, or maintenance
-	Within time.Duration `json:"within_ns"` // otherwise it stops all groups within this time
-}
 
 // HasStopped reports whether the lost node p must have stopped all its groups by now.
 func (vt *Tally) HasStopped(p *roster.Peer) bool { return vt.clock.Due(vt.StoppedBy(p)) }
@@ -36,15 +30,15 @@ func (vt *Tally) StoppedBy(p *roster.Peer) time.Time {
 	return from.Add(quorum.Waits(max(vt.Of(p).stopTime, vt.StopTime())))
 }
 
-func (vt *Tally) promiseOf(p *roster.Peer) Promise {
+func (vt *Tally) promiseOf(p *roster.Peer) model.Promise {
 	if vt.Of(p).Off != arbiter.MayRun {
-		return Promise{}
+		return model.Promise{}
 	}
-	return Promise{vt.Of(p).keepsGroups, vt.Of(p).stopTime}
+	return model.Promise{Keeps: vt.Of(p).keepsGroups, Within: vt.Of(p).stopTime}
 }
 
 // RecallPromise restores what p has promised to an earlier incarnation.
-func (vt *Tally) RecallPromise(p *roster.Peer, promise Promise) {
+func (vt *Tally) RecallPromise(p *roster.Peer, promise model.Promise) {
 	vt.remembered[p.Index] = promise
 	vt.Of(p).keepsGroups, vt.Of(p).stopTime = promise.Keeps, promise.Within
 }
@@ -59,7 +53,7 @@ func (vt *Tally) RememberPromises() {
 	if !changed || vt.cfg.Mutated(mutation.ForgetPromises) {
 		return
 	}
-	of := map[string]Promise{}
+	of := map[string]model.Promise{}
 	for _, p := range vt.roster.Others {
 		of[p.Name] = vt.remembered[p.Index]
 	}

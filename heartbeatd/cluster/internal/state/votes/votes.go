@@ -18,13 +18,13 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/statecount"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/transport"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/witnessclient"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mutation"
 	"example.org/classicha.git/heartbeatd/cluster/internal/settings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/groups"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/lifecycle"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/reports"
 	"example.org/classicha.git/heartbeatd/cluster/internal/state/roster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
@@ -38,7 +38,7 @@ type Policy interface {
 type Outlet interface {
 	DeclareDead(p *roster.Peer)
 	QuorumTaken()
-	RememberPromises(of map[string]Promise)
+	RememberPromises(of map[string]model.Promise)
 	SendStatus()
 	SendStatusWith(dt time.Duration)
 }
@@ -49,8 +49,8 @@ type Tally struct {
 	byPeer        []Peer
 	stopTimeFrom  time.Time // the last confirmation of an earlier incarnation, or when the stop time began to apply
 	extension     stopExtension
-	remembered    []Promise // These are on disk.
-	pendingLogged bool      // PendingText has been logged.
+	remembered    []model.Promise // These are on disk.
+	pendingLogged bool            // PendingText has been logged.
 
 	cfg       *settings.Config
 	clock     *model.Clock
@@ -87,7 +87,7 @@ type Deps struct {
 func New(d Deps) *Tally {
 	return &Tally{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, reports: d.Reports,
 		clones: d.Clones, counter: d.Counter, transport: d.Transport, witness: d.Witness, policy: d.Policy, out: d.Out,
-		byPeer: make([]Peer, len(d.Conf.Nodes)+len(d.Conf.Ping)), remembered: make([]Promise, len(d.Conf.Nodes))}
+		byPeer: make([]Peer, len(d.Conf.Nodes)+len(d.Conf.Ping)), remembered: make([]model.Promise, len(d.Conf.Nodes))}
 }
 
 // Peer is what this node knows about the quorum state of one peer.

@@ -1,36 +1,14 @@
-package cluster
+package model
 
 import (
 	"net/netip"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/failedops"
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/plan"
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/heartbeatd/wire/seal"
 	"example.org/classicha.git/internal/redact"
 )
-
-// Failback is the auto_failback setting.
-type Failback model.Failback
-
-const (
-	FailbackLegacy = Failback(model.FailbackLegacy)
-	FailbackOn     = Failback(model.FailbackOn)
-	FailbackOff    = Failback(model.FailbackOff)
-)
-
-func (f Failback) String() string { return model.Failback(f).String() }
-
-// PingNode is a member that only answers ICMP echo.
-type PingNode struct {
-	Name string
-	Kind string // ping, ping6 or ping_group (alive while any of its hosts answers); "" is ping
-}
-
-// Group is one line of haresources.
-type Group model.Group
 
 // Config is everything a Node must know. Durations are those of ha.cf after its
 // defaults were applied (heartbeat-config 3).
@@ -100,71 +78,49 @@ type Config struct {
 	InPlace bool // this incarnation follows a reload or another restart in place
 }
 
-// Saved is what a run hands to the next when the daemon executes itself again with
-// its resources running (SIGHUP with a changed ha.cf). The zero value is a normal start.
-type Saved struct {
-	Held   Class    // classes held (two nodes)
-	Took   Class    // those of them that were taken over from a dead node
-	Groups []string // keys of the groups that run
-	Found  bool     // nobody handed them over: their scripts say that they run
-
-	Stuck       []SavedStuck   // those of Groups that could not be stopped
-	Interrupted []string       // those of Groups that a killed daemon has left partly started or stopped
-	Services    []SavedService // with failures that count
-	Dead        []string       // nodes that people know to be dead
-
-	FailedStops  []SavedFailedStop // of groups that run again here, and on other nodes
-	FailedStarts []SavedStuck      // groups whose last start failed here
-
-	Maintenance Maintenance
-	Idle        []string  // in maintenance: keys of groups that are held and do not run (three nodes and more)
-	Confirmed   time.Time // when the last status was sent that others got
-
-	PerGroup bool     // two nodes were placing each group on its own
-	Away     []string // keys of groups that this node has given up on purpose
-	Pinned   []string // keys of groups that do not fail back from here
-
-	UsedGeneration uint64 // a peer has seen this generation of the node, so the next one must be higher; 0: none
-
-	// Of a changed haresources:
-	Changed   []string // keys of groups that run here, and have more resources now
-	New       []string // keys of groups that no other node can know of yet
-	Moved     []string // keys of groups that another node may run by the file as it was
-	Leftovers bool     // something runs here that no group has any more
-
-	LeftoverIDs []string // These are the identities of those resources.
-	// Lines has an entry for each line of haresources. It decides where keys are ambiguous, and may be nil.
-	Lines []SavedLine
-
-	// A reload sets these. They name the dead peers that run nothing, and those that may still run groups.
-	// A peer that counts as down only for lack of a fence device is in both.
-	Down, Lost []string
-	// Single says that the cluster had no other node before the reload.
-	Single bool
-	// StopTimeExtended says that the peers have confirmed the longer stop time of a reload.
-	StopTimeExtended bool
+// GroupNames returns the names of the groups, for texts with or without redacted secrets.
+func (c *Config) GroupNames() GroupNames {
+	names := GroupNames{}
+	for _, g := range c.Groups {
+		names.Add(g.Name, g.Key, c.Secrets.Text(g.Key))
+	}
+	return names
 }
 
-// SavedLine is the state of one line of haresources on this node.
-type SavedLine = plan.LineState
+// PingNode is a member that only answers ICMP echo.
+type PingNode struct {
+	Name string
+	Kind string // ping, ping6 or ping_group (alive while any of its hosts answers); "" is ping
+}
 
-// SavedStuck is a group whose stop has failed. Some of it may be stopped, so it must not pass for running.
-type SavedStuck failedops.SavedStuck
+// Quorum is what haext.cf and the disk say about going on without others.
+type Quorum struct {
+	Policy  quorum.Policy
+	Time    time.Duration // after deadtime: by then all has stopped here
+	Witness string        // of two nodes: the tie-breaker; "": none
+	Mind    quorum.Mind   // what the disk has
+	Poll    time.Duration // If the witness is a bucket, an idle node sends a request only this often. Otherwise it is 0.
 
-// Class is the original's view of what a node holds: two bits, seen from that node.
-type Class model.Class
+	Unwritten *Unwritten // from the last NoteUnwritten since the machine booted
+}
 
-const (
-	HoldNone    = Class(model.HoldNone)
-	HoldLocal   = Class(model.HoldLocal)
-	HoldForeign = Class(model.HoldForeign)
-	HoldAll     = Class(model.HoldAll)
-)
+// SameLines: nothing in the lines has changed.
+func (q Quorum) SameLines(o Quorum) bool {
+	return q.Policy == o.Policy && q.Time == o.Time && q.Witness == o.Witness
+}
 
-func (c Class) String() string { return model.Class(c).String() }
+// Unwritten is a quorum state that a node has acted on while its disk may hold another one.
+type Unwritten struct {
+	Mind     quorum.Mind
+	Harmless bool // every state that the disk may hold is quorum.Mind.Harmless
+}
 
-// ParseClass reads a value of rsc_hold or an argument of hb_standby; failback is foreign.
-func ParseClass(s string) (Class, bool) {
-	class, ok := model.ParseClass(s)
-	return Class(class), ok
+// WaitForever stands for "wait_for_peer forever". It exceeds every other duration.
+const WaitForever = 50 * 365 * 24 * time.Hour
+
+// Promise is what a node has announced that it does when it loses quorum. Its peers persist it. Otherwise a peer that starts
+// during a partition would wait according to its own settings, and take over groups that still run.
+type Promise struct {
+	Keeps  bool          `json:"keeps"`     // it stops nothing: no_quorum freeze, or maintenance
+	Within time.Duration `json:"within_ns"` // otherwise it stops all groups within this time
 }

@@ -9,9 +9,6 @@ import (
 	"example.org/classicha.git/internal/redact"
 )
 
-// Trouble is a problem that the states of the groups do not show.
-type Trouble = problem.Trouble
-
 // These limits bound the troubles in one status message.
 const (
 	MaxTroubles = 8
@@ -47,11 +44,8 @@ func WithoutParameters(word string) string {
 }
 
 // NoFailover returns the warning that this node could not start group g.
-func (l *Layout) NoFailover(kind string, g int, why string) Trouble {
+func (l *Layout) NoFailover(kind string, g int, why string) problem.Trouble {
 	key := l.Groups[g].Key
-	return Trouble{Kind: kind, Subject: key,
+	return problem.Trouble{Kind: kind, Subject: key,
 		Text: fmt.Sprintf("a failover of group %s to %s would not work now", WithoutParameters(l.Groups[g].Label()), l.Node())}.Quote(": ", why)
 }
-
-// KindOther is the kind of a trouble that has none.
-const KindOther = "other"

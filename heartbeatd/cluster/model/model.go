@@ -1,5 +1,4 @@
-// Package model has the types that the cluster core shares with the mechanisms in the packages beside this one.
-// It has no state.
+// Package model has the types that the cluster core, its components and its callers share. It has no state.
 package model
 
 import (
