@@ -8,6 +8,15 @@ import (
 	"example.org/classicha.git/drbdd/replica"
 )
 
+// The kernel cannot cancel I/O on a disk that hangs. It may read or write the memory of that I/O at any later time, so
+// reusing the memory would corrupt another request. The applications must still get their answers from the peer's disk.
+//
+// A call is one read or write of the backing disk, and its payload is the memory that it uses. To abandon a call is to
+// stop waiting for it. Its request then needs other memory, in one of two ways:
+//
+//   - Stranding happens when the disk is abandoned: the request moves to a copy, and the call keeps the old memory.
+//   - Bouncing happens beforehand, if the request cannot move: the call uses a buffer of its own from the start.
+
 // abandon carries out an AbandonDisk action: the requests of applications no longer depend on the I/O under way, and the
 // memory of that I/O is not used for anything else until it ends. It is called in the loop.
 func (st *store) abandon(r *resource) {
@@ -15,71 +24,71 @@ func (st *store) abandon(r *resource) {
 		return
 	}
 	st.snaps.Abandon()
-	for q := st.calls; q != nil; q = q.next {
+	for call := st.calls; call != nil; call = call.next {
 		switch {
-		case q.Buf != nil: // it has a copy of its own
-			r.bufs.unuse(q.x)
-			q.x = nil
-		case q.x != nil && q.x.req != nil:
-			r.bufs.strand(q.buf, q.x)
+		case call.Buf != nil: // It is bounced.
+			r.bufs.unuse(call.payload)
+			call.payload = nil
+		case call.payload != nil && call.payload.req != nil:
+			r.bufs.strand(call.buf, call.payload)
 		}
 	}
-	if st.closed == nil {
-		recv, read, forget := r.recvPool.Stretch(), r.readPool.Stretch(), r.s.hung.add(st)
+	if st.closed == nil { // The hung calls may hold all of the pools' memory, so the pools grow until the disk is closed.
+		shrinkRecv, shrinkRead, forget := r.recvPool.Stretch(), r.readPool.Stretch(), r.s.hung.add(st)
 		st.closed = func() {
-			recv()
-			read()
+			shrinkRecv()
+			shrinkRead()
 			forget()
 			r.s.save()
 		}
 	}
 }
 
-// strand moves the request with the number b to a copy of its memory. The actions under way keep x and the old memory.
-func (p *payloads) strand(b replica.Buf, x *payload) {
-	req := x.req
-	x.req, x.freed, x.giveBack = nil, true, req.Strand()
+// strand moves the request with that number to a copy of its memory. The actions under way keep the old payload.
+func (p *payloads) strand(number replica.Buf, old *payload) {
+	req := old.req
+	old.req, old.freed, old.giveBack = nil, true, req.Strand()
 	moved := p.record()
 	moved.data, moved.req = req.Data, req
-	p.m[b] = moved
+	p.m[number] = moved
 }
 
 // bounce makes the call use a buffer of its own, because the memory of its request cannot be stranded.
-func (q *diskCall) bounce(pool *blockdev.Pool) {
-	q.Buf = pool.Overdraw(len(q.Data))
-	if q.Op == blockdev.Write {
-		copy(q.Buf.B, q.Data)
+func (call *diskCall) bounce(pool *blockdev.Pool) {
+	call.Buf = pool.Overdraw(len(call.Data))
+	if call.Op == blockdev.Write {
+		copy(call.Buf.B, call.Data)
 	}
-	q.Data = q.Buf.B
+	call.Data = call.Buf.B
 }
 
 // unbounce ends the use of that buffer. What was read is copied to the request, unless the call was abandoned.
-func (q *diskCall) unbounce() {
-	if q.Buf == nil {
+func (call *diskCall) unbounce() {
+	if call.Buf == nil {
 		return
 	}
-	if q.Op == blockdev.Read && q.x != nil {
-		copy(q.x.data, q.Data)
+	if call.Op == blockdev.Read && call.payload != nil {
+		copy(call.payload.data, call.Data)
 	}
-	q.Buf.Release()
+	call.Buf.Release()
 }
 
-func (st *store) add(q *diskCall) {
-	q.store, q.next = st, st.calls
-	if q.next != nil {
-		q.next.prev = q
+func (st *store) add(call *diskCall) {
+	call.store, call.next = st, st.calls
+	if call.next != nil {
+		call.next.prev = call
 	}
-	st.calls = q
+	st.calls = call
 }
 
-func (st *store) remove(q *diskCall) {
-	if q.next != nil {
-		q.next.prev = q.prev
+func (st *store) remove(call *diskCall) {
+	if call.next != nil {
+		call.next.prev = call.prev
 	}
-	if q.prev != nil {
-		q.prev.next = q.next
+	if call.prev != nil {
+		call.prev.next = call.next
 	} else {
-		st.calls = q.next
+		st.calls = call.next
 	}
 }
 
@@ -96,7 +105,7 @@ func (h *hungDevices) add(st *store) (forget func()) {
 	return func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.stores = slices.DeleteFunc(h.stores, func(o *store) bool { return o == st })
+		h.stores = slices.DeleteFunc(h.stores, func(other *store) bool { return other == st })
 	}
 }
 

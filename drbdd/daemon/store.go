@@ -250,9 +250,9 @@ func (st *store) submit(r *resource, a replica.Disk) {
 		q.Flags |= zeroFlags(a)
 		q.zeroing = st.data
 	}
-	if q.x = r.bufs.use(a.Buf); q.x != nil {
-		q.buf, q.Data = a.Buf, q.x.data[:a.Size]
-		if q.x.req != nil && !q.x.req.CanStrand() {
+	if q.payload = r.bufs.use(a.Buf); q.payload != nil {
+		q.buf, q.Data = a.Buf, q.payload.data[:a.Size]
+		if q.payload.req != nil && !q.payload.req.CanStrand() {
 			q.bounce(r.readPool)
 		}
 	}
@@ -265,13 +265,13 @@ func (st *store) submit(r *resource, a replica.Disk) {
 // diskCall is a Disk action on its way to the disk, and back to the loop.
 type diskCall struct {
 	blockdev.Request
-	loop *loop
-	x    *payload // nil: it has no data
-	ok   bool
+	loop    *loop
+	payload *payload // nil: it has no data
+	ok      bool
 
 	zeroing *disk.Disk // the disk of a Zero action
 
-	buf        replica.Buf // the number of x
+	buf        replica.Buf // the number of the payload
 	store      *store
 	prev, next *diskCall // in store.calls
 }
@@ -287,7 +287,7 @@ func (r *resource) diskDone(q *diskCall) replica.DiskDone {
 	done := replica.DiskDone{ID: q.ID, OK: q.ok, DiscardLeftData: q.zeroing != nil && q.zeroing.DiscardLeftData()}
 	q.store.remove(q)
 	q.unbounce()
-	r.bufs.unuse(q.x)
+	r.bufs.unuse(q.payload)
 	*q = diskCall{}
 	r.calls = append(r.calls, q)
 	return done

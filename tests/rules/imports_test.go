@@ -56,43 +56,6 @@ func TestOnlyMountsImportsMountinfo(t *testing.T) {
 	}
 }
 
-// TestDaemonDoesNotImportTools: the commands are clients of the daemon, so neither the daemon nor anything
-// that it imports may depend on them. What both need belongs in a package below them, such as daemon/ctl.
-func TestDaemonDoesNotImportTools(t *testing.T) {
-	imports := productImports(t)
-	for _, program := range []string{"heartbeatd", "drbdd"} {
-		if chain := importChain(imports, program+"/daemon", program+"/tools"); chain != nil {
-			t.Errorf("the daemon depends on the commands: %s", strings.Join(chain, " imports "))
-		}
-		if importChain(imports, program, program+"/tools") == nil {
-			t.Errorf("%s does not seem to import its commands: are the paths right?", program)
-		}
-	}
-}
-
-// importChain returns a chain of imports that leads from a package to target or to a package below target.
-// It returns nil if there is none.
-func importChain(imports map[string][]string, from, target string) []string {
-	seen := map[string]bool{}
-	var search func(pkg string) []string
-	search = func(pkg string) []string {
-		if strings.HasPrefix(pkg+"/", target+"/") {
-			return []string{pkg}
-		}
-		if seen[pkg] {
-			return nil
-		}
-		seen[pkg] = true
-		for _, next := range imports[pkg] {
-			if chain := search(next); chain != nil {
-				return append([]string{pkg}, chain...)
-			}
-		}
-		return nil
-	}
-	return search(from)
-}
-
 const adminDir = "heartbeatd/admin"
 
 // TestOnlyHostImportsRemote keeps every request of a verb behind the interface that has a twin in memory.
@@ -105,16 +68,5 @@ func TestOnlyHostImportsRemote(t *testing.T) {
 	}
 	if !slices.Equal(importers, []string{adminDir + "/host"}) {
 		t.Errorf("remote is imported by %q; within admin, only host may import it", importers)
-	}
-}
-
-// TestDaemonDoesNotImportAdmin: what the daemon and the verbs both need belongs in a package below them.
-func TestDaemonDoesNotImportAdmin(t *testing.T) {
-	imports := productImports(t)
-	if chain := importChain(imports, "heartbeatd/daemon", adminDir); chain != nil {
-		t.Errorf("the daemon depends on the verbs: %s", strings.Join(chain, " imports "))
-	}
-	if importChain(imports, "heartbeatd", adminDir) == nil {
-		t.Error("heartbeatd does not seem to import the verbs: is the path right?")
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// pure lists the packages that decide (docs/architecture.md, "A pure core in a thin shell"). A
-// package that is not there yet is skipped; tests of these packages may do what they like.
+// pure lists the packages that decide (docs/architecture.md, "A pure core in a thin shell"). Their
+// tests may do what they like.
 var pure = []string{
 	"heartbeatd/cluster/arbiter",
 	"heartbeatd/cluster", "heartbeatd/wire/message", "heartbeatd/config", "heartbeatd/config/check", "heartbeatd/cluster/monitor", "heartbeatd/status/metrics", "heartbeatd/catalog/fence", "heartbeatd/cluster/outdate", "heartbeatd/cluster/quorum", "heartbeatd/tools/rehearse", "heartbeatd/status/timeline", "heartbeatd/admin/setup", "heartbeatd/tools/convert", "heartbeatd/catalog/ipaddr", "heartbeatd/catalog/addrword", "heartbeatd/catalog",
@@ -57,8 +57,8 @@ func TestPurePackages(t *testing.T) {
 	root := filepath.Join("..", "..")
 	seen := 0
 	for _, dir := range pure {
-		files, err := filepath.Glob(filepath.Join(root, dir, "*.go"))
-		if err != nil {
+		files, _ := filepath.Glob(filepath.Join(root, dir, "*.go"))
+		if _, err := os.Stat(filepath.Join(root, dir)); err != nil {
 			t.Fatal(err)
 		}
 		for _, name := range files {

@@ -58,7 +58,7 @@ type state struct {
 	File, Node string
 	Loop       int
 	// Journal is the version of the request journal, or 0 without one. Its table and its buffers follow /dev/fuse and
-	// the loop device among the files. drbdd 0.1.0 refuses more than two files, and so fails the device's I/O.
+	// the loop device among the files.
 	Journal int `json:",omitempty"`
 }
 

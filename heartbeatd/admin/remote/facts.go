@@ -13,7 +13,7 @@ import (
 // Facts are what one node says of itself, for a comparison.
 type Facts struct {
 	Name    string // as it calls itself
-	Version string // "Heartbeat 3.0.6", "heartbeatd 0.1.0"; "" if there is none
+	Version string // "Heartbeat 3.0.6", "heartbeatd 0.7.0"; "" if there is none
 	Starts  bool   // heartbeat starts at boot
 	Runs    bool   // heartbeat, now
 	Scripts []Script

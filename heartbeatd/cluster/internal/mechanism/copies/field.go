@@ -32,7 +32,7 @@ type field struct {
 	sent, echo stamp
 	lease      time.Duration
 	canServe   bool // The sender reaches the clients of all groups, and its disks are UpToDate.
-	hasDisks   bool // Its disks are UpToDate. Releases before 0.4.0 do not send this flag.
+	hasDisks   bool // Its disks are UpToDate.
 	entries    []entry
 }
 

@@ -243,7 +243,7 @@ func (t *Tracker) PeerTracks() bool { return t.peer != nil }
 func (t *Tracker) PeerCanServe() bool { return t.peer != nil && t.peer.canServe }
 
 // PeerHasDisks reports whether the peer has said that all its disks are UpToDate.
-func (t *Tracker) PeerHasDisks() bool { return t.PeerCanServe() || t.peer != nil && t.peer.hasDisks }
+func (t *Tracker) PeerHasDisks() bool { return t.peer != nil && t.peer.hasDisks }
 
 // Leases returns the lease that binds this node, and the one that binds the peer. Zero means none.
 func (t *Tracker) Leases() (own, peers time.Duration) {

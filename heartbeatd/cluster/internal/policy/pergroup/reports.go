@@ -11,24 +11,39 @@ import (
 	"example.org/classicha.git/heartbeatd/wire/message"
 )
 
-func (k *Policy) list(pick func(i int) bool) string {
-	var s []string
-	for i := range k.placed {
-		if pick(i) {
-			s = append(s, k.names[i])
+// No node coordinates the others, so each one decides from what its peers have last reported. A report is a "resource"
+// message with the sender's whole state. A lost or repeated report therefore does no harm. Its lists name the groups that
+//
+//	hbd_groups  the sender holds, whether or not they run yet;
+//	hbd_took    it holds because their node was dead;
+//	hbd_away    it has given up on purpose, so that they must not fail back to it;
+//	hbd_failed  it cannot start;
+//	hbd_claims  it wants to start, once the others have granted that;
+//	hbd_others  it has in its haresources, but does not hold;
+//	hbd_offers  it is switching over, as GROUP>NODE.
+//
+// Heartbeat 3.0.6 reads only the class: whether the sender holds its own groups, those of other nodes, both or none.
+
+// list returns the field that names the picked groups.
+func (k *Policy) list(pick func(group int) bool) string {
+	var names []string
+	for group := range k.placed {
+		if pick(group) {
+			names = append(names, k.names[group])
 		}
 	}
-	return strings.Join(s, " ")
+	return strings.Join(names, " ")
 }
 
-func (k *Policy) parse(s string) []bool {
-	b := make([]bool, len(k.names))
-	for _, w := range strings.Fields(s) {
-		if i, known := k.index[w]; known {
-			b[i] = true
+// parse reports for each group whether a field names it.
+func (k *Policy) parse(field string) []bool {
+	named := make([]bool, len(k.names))
+	for _, name := range strings.Fields(field) {
+		if group, known := k.index[name]; known {
+			named[group] = true
 		}
 	}
-	return b
+	return named
 }
 
 // report sends this node's complete state, never a difference.
@@ -50,8 +65,8 @@ func (k *Policy) report(info string) {
 	m.Set("hbd_others", k.list(func(i int) bool { return !k.placed[i].sent.held }))
 	var offers []string
 	for i := range k.placed {
-		if p := k.placed[i].sent.offered; p != nil {
-			offers = append(offers, k.names[i]+">"+p.Name)
+		if peer := k.placed[i].sent.offered; peer != nil {
+			offers = append(offers, k.names[i]+">"+peer.Name)
 		}
 	}
 	m.Set("hbd_offers", strings.Join(offers, " "))
@@ -65,7 +80,7 @@ func (k *Policy) class() model.Class {
 	if k.pair() != nil {
 		return k.pairClass()
 	}
-	var c model.Class
+	var class model.Class
 	own, ownHeld := 0, 0
 	for i, g := range k.cfg.Groups {
 		if g.Home == k.cfg.Node {
@@ -74,75 +89,77 @@ func (k *Policy) class() model.Class {
 				ownHeld++
 			}
 		} else if k.placed[i].held {
-			c |= model.HoldForeign
+			class |= model.HoldForeign
 		}
 	}
 	if own == ownHeld && (own > 0 || k.state == policy.Stable) {
-		c |= model.HoldLocal
+		class |= model.HoldLocal
 	}
-	return c
+	return class
 }
 
-func (k *Policy) Starting(p *roster.Peer, m *message.Message) {
-	if p == k.roster.Self || k.state == policy.Init {
+// Starting answers a peer whose daemon has just started, and so knows no report.
+func (k *Policy) Starting(peer *roster.Peer, m *message.Message) {
+	if peer == k.roster.Self || k.state == policy.Init {
 		return
 	}
-	if k.roster.AcceptReport(p, m) { // its report may have overtaken it
-		p.Claims.InTransition()
+	if k.roster.AcceptReport(peer, m) { // its report may have overtaken it
+		peer.Claims.InTransition()
 	}
-	if k.pair() != nil && !p.HasReported() {
+	if k.pair() != nil && !peer.HasReported() {
 		k.report("partition") // The answer shows which policy the peer supports.
 		return
 	}
 	k.report("")
 }
 
-func (k *Policy) Resource(p *roster.Peer, m *message.Message) {
-	if p == k.roster.Self {
+// Resource stores a peer's report, and ends the grants and offers that it has made obsolete.
+func (k *Policy) Resource(peer *roster.Peer, m *message.Message) {
+	if peer == k.roster.Self {
 		return
 	}
-	r := p.Claims
-	r.Known = true
-	r.Holds, _ = model.ParseClass(m.Get("rsc_hold"))
+	claims := peer.Claims
+	claims.Known = true
+	claims.Holds, _ = model.ParseClass(m.Get("rsc_hold"))
 	info := m.Get("info")
 	if info == "shutdown" {
-		p.Apply(member.ShutdownBegun)
+		peer.Apply(member.ShutdownBegun)
 	}
-	if s, ok := m.Lookup("isstable"); ok {
-		r.Stable = s == "1" && !p.Leaving()
+	if stable, ok := m.Lookup("isstable"); ok {
+		claims.Stable = stable == "1" && !peer.Leaving()
 	}
 	if _, ours := m.Lookup("hbd_groups"); ours {
-		v, offers := r.Groups, make([]string, len(k.names))
-		v.Held, v.Took = k.parse(m.Get("hbd_groups")), k.parse(m.Get("hbd_took"))
-		v.Away, v.Failed, v.Claims = k.parse(m.Get("hbd_away")), k.parse(m.Get("hbd_failed")), k.parse(m.Get("hbd_claims"))
-		v.Others = nil
+		groups, offers := claims.Groups, make([]string, len(k.names))
+		groups.Held, groups.Took = k.parse(m.Get("hbd_groups")), k.parse(m.Get("hbd_took"))
+		groups.Away, groups.Failed, groups.Claims = k.parse(m.Get("hbd_away")), k.parse(m.Get("hbd_failed")), k.parse(m.Get("hbd_claims"))
+		groups.Others = nil
 		if list, ok := m.Lookup("hbd_others"); ok {
-			v.Others = k.parse(list)
+			groups.Others = k.parse(list)
 		}
-		for _, w := range strings.Fields(m.Get("hbd_offers")) {
-			if name, node, ok := strings.Cut(w, ">"); ok {
+		for _, offer := range strings.Fields(m.Get("hbd_offers")) {
+			if name, node, ok := strings.Cut(offer, ">"); ok {
 				if i, known := k.index[name]; known {
 					offers[i] = node
 				}
 			}
 		}
-		v.Offers = offers
-		r.Groups = v
+		groups.Offers = offers
+		claims.Groups = groups
 	} else {
-		r.Groups = k.guess(p, r.Holds)
+		claims.Groups = k.guess(peer, claims.Holds)
 	}
-	p.Claims.Reported(r)
+	peer.Claims.Reported(claims)
 	k.readFenceReport(m)
 	for i := range k.placed {
 		g := &k.placed[i]
-		if g.grantee == p && !k.hasOrClaims(p, i) {
+		if g.grantee == peer && !k.hasOrClaims(peer, i) {
 			g.grantee = nil
 		}
-		if k.has(p, i) {
-			k.noteOwner(p, i)
+		if k.has(peer, i) {
+			k.noteOwner(peer, i)
 			g.lost = false
 			g.away = g.away && (g.held || k.pair() == nil) // The peer has pinned it, and this node is its only failover target.
-			if g.offered == p {
+			if g.offered == peer {
 				g.offered = nil
 			}
 		}
@@ -150,15 +167,15 @@ func (k *Policy) Resource(p *roster.Peer, m *message.Message) {
 	if info == "partition" && k.state != policy.Init {
 		k.report("")
 	}
-	k.settle(p, true)
+	k.settle(peer, true)
 	k.soon()
 }
 
 // guess derives the group lists of a peer that reports only classes, as Heartbeat 3.0.6 does.
-func (k *Policy) guess(p *roster.Peer, holds model.Class) roster.GroupClaims {
+func (k *Policy) guess(peer *roster.Peer, holds model.Class) roster.GroupClaims {
 	held := make([]bool, len(k.names))
 	for i, g := range k.cfg.Groups {
-		if g.Home == p.Name {
+		if g.Home == peer.Name {
 			held[i] = holds&model.HoldLocal != 0
 		} else if home := k.roster.ByName[g.Home]; home == nil || !home.Alive() {
 			held[i] = holds&model.HoldForeign != 0
@@ -201,6 +218,7 @@ func (k *Policy) hasNews() bool {
 	return k.sentState != k.state || k.sentFences != k.fenceReport()
 }
 
+// Publish sends a report if the state has changed since the last one.
 func (k *Policy) Publish() {
 	if k.hasNews() {
 		k.report("")

@@ -92,7 +92,7 @@ func (st *State) CannotServe() (why string) {
 
 // LeftToPeer returns a mirror because of which this node leaves group g to its live peer (arbiter.Copy.Cedes), or "". Otherwise
 // a preferred node with a stale copy would hold a group that only its peer can start. A contested group is only left where it
-// already runs, because a barred peer before 0.4.0 would start it.
+// already runs, because the peer may be barred from starting it too.
 func (st *State) LeftToPeer(g int) (resource string) {
 	for _, m := range st.Tracked() {
 		p := st.roster.Other()
