@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -50,7 +51,8 @@ func TestTheStateFilesOfEachReleaseAreRead(t *testing.T) {
 		if err != nil || maintenance.Left == nil {
 			t.Fatalf("maintenance mode is read as %+v: %v", maintenance, err)
 		}
-		expect("maintenance mode", []any{maintenance.Reason, maintenance.Left.Groups}, "[stored files [drbddisk::r0]]")
+		held := slices.Concat(maintenance.Left.Groups, maintenance.Left.Idle) // A group is idle unless the fixture is of this boot.
+		expect("maintenance mode", []any{maintenance.Reason, held}, "[stored files [drbddisk::r0]]")
 		vote, _ := quorum.ParseMind(string(read(p.mind())))
 		expect("the vote", vote.Word, "alone")
 		d.tiebreaker.LoadSettings()
