@@ -31,7 +31,7 @@ func TestParametersAsTheScriptReadsThem(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	cmd := exec.CommandContext(t.Context(), "sh", "../../../resource.d/OCF", "Show", "x", "p1=argument", "status")
+	cmd := exec.CommandContext(t.Context(), "sh", "../../resource.d/OCF", "Show", "x", "p1=argument", "status")
 	cmd.Env = append(os.Environ(), "HA_DIR="+dir, "OCF_ROOT="+dir, "HA_RSCTMP="+dir, "HA_LOGFILE="+dir+"/log")
 	out, err := cmd.CombinedOutput()
 	params := ItemReader{Dirs: []string{dir + "/missing", dir}, ReadFile: os.ReadFile}.Describe("OCF", []string{"Show", "x", "p1=argument"}).Params

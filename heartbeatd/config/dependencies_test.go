@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/catalog/spellings"
+	"example.org/classicha.git/tests/kit/spellings"
 )
 
 func TestDependencies(t *testing.T) {

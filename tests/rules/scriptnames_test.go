@@ -13,7 +13,7 @@ import (
 
 // mayNameScripts are the catalog with its table of services, the packages that write haresources, and the package that
 // implements the address scripts.
-var mayNameScripts = []string{"heartbeatd/catalog", "heartbeatd/catalog/services", "heartbeatd/catalog/spellings",
+var mayNameScripts = []string{"heartbeatd/catalog", "heartbeatd/catalog/services",
 	"heartbeatd/tools/convert", "heartbeatd/admin/setup", "heartbeatd/catalog/ipaddr"}
 
 // scriptName matches a string that only serves to recognize a resource. Some names are ordinary words in lower case.

@@ -8,9 +8,9 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/catalog/services"
-	"example.org/classicha.git/heartbeatd/catalog/spellings"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/tests/kit/spellings"
 )
 
 func TestSuperblockOfMkfs(t *testing.T) {

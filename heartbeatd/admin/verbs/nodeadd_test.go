@@ -14,8 +14,8 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/admin/run"
-	"example.org/classicha.git/heartbeatd/catalog/spellings"
 	"example.org/classicha.git/heartbeatd/node/resource/systemd"
+	"example.org/classicha.git/tests/kit/spellings"
 )
 
 func TestNodeAdd(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/catalog/spellings"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/config/configtest"
+	"example.org/classicha.git/tests/kit/spellings"
 )
 
 // expectOne checks that haresources has exactly one finding of the level and text in want, or none if want is empty.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/catalog/spellings"
+	"example.org/classicha.git/tests/kit/spellings"
 )
 
 func TestSpellings(t *testing.T) {

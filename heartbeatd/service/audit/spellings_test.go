@@ -3,7 +3,7 @@ package audit
 import (
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/catalog/spellings"
+	"example.org/classicha.git/tests/kit/spellings"
 )
 
 func TestSpellings(t *testing.T) {

@@ -3,9 +3,9 @@ package samefiles
 import (
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/catalog/spellings"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/wire/manifest"
+	"example.org/classicha.git/tests/kit/spellings"
 )
 
 func TestSpellings(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/catalog"
-	"example.org/classicha.git/heartbeatd/catalog/spellings"
+	"example.org/classicha.git/tests/kit/spellings"
 )
 
 func TestSpellings(t *testing.T) {
