@@ -151,7 +151,7 @@ func (n *Node) shutdownTimers() {
 		if n.life.Maintenance.On() {
 			exit.Left = &model.Saved{Maintenance: n.life.Maintenance}
 			if n.shutdown.keeps {
-				*exit.Left = n.saved()
+				exit.Left = new(n.saved())
 			}
 		}
 		n.do(exit)

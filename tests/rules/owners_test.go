@@ -134,27 +134,16 @@ func (p *typedPackage) reach(e ast.Expr) (foreign, shared bool) {
 		return foreign, true
 	case *ast.SelectorExpr:
 		if s := p.info.Selections[e]; s != nil {
-			foreign, shared = p.reach(e.X)
-			if s.Obj().Pkg().Name() != "model" { // A shared type belongs to whoever holds it.
-				foreign = p.isComponent(s.Obj().Pkg()) && !isMessage(s.Recv())
-			} else if p.isForeign(pointee(s.Recv())) { // It is embedded in a component's type.
-				foreign = true
-			}
-			return foreign, shared || s.Indirect()
+			_, shared = p.reach(e.X)
+			own := s.Obj().Pkg() == p.pkg || p.pkg.Name() == "settings" && s.Obj().Pkg().Name() == "model" // It embeds model.Config.
+			return !own && p.isComponent(s.Obj().Pkg()) && !isMessage(s.Recv()), shared || s.Indirect()
 		}
 	}
 	return false, false
 }
 
-func pointee(t types.Type) types.Type {
-	if pointer, ok := t.(*types.Pointer); ok {
-		return pointer.Elem()
-	}
-	return t
-}
-
 func (p *typedPackage) isComponent(pkg *types.Package) bool {
-	return pkg != nil && pkg != p.pkg && strings.HasPrefix(pkg.Path(), ownImportPrefix+coreInternal)
+	return pkg != nil && pkg != p.pkg && (strings.HasPrefix(pkg.Path(), ownImportPrefix+coreInternal) || pkg.Path() == ownImportPrefix+"heartbeatd/cluster/model")
 }
 
 func (p *typedPackage) isForeign(t types.Type) bool {
