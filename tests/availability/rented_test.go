@@ -3,6 +3,8 @@ package availability
 import (
 	"fmt"
 	"io"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -102,7 +104,7 @@ func rentedFaults(s setup, list []fault) []fault {
 	}
 	return append(list,
 		fault{name: "client-lossy", role: standby, effect: together(losePackets(30), readmit)},
-		fault{name: "client-lossy", role: active, effect: together(losePackets(30), together(followAdvice, readmit))},
+		fault{name: "client-lossy", role: active, effect: together(losePackets(30), together(followAdvice, readmit)), total: true},
 		fault{name: "balancer-off", role: both, effect: stopBalancer, total: true, stays: true, lasts: defaultWatch, watch: steady},
 		fault{name: "apply", role: both, effect: applyAnEdit, stays: true, watch: steady},
 		fault{name: "maintenance-stop", role: both, stays: true, watch: briefly,
@@ -119,17 +121,24 @@ func losePackets(percent int) effect {
 	}
 }
 
-// followAdvice is the remedy of the runbook for a lossy active node.
+// lossyRemedy is that of the runbook for a lossy active node. The test reads it there.
+var lossyRemedy = regexp.MustCompile("(?s)\n## A node loses packets\n.*?```text\n(.*?)```")
+
+// followAdvice holds the clients back, lets the mirror catch up, and takes the lossy node off the network.
 func followAdvice(c *cluster, m *machines.Machine, on bool) error {
 	if !on {
-		return nil
+		return shell(m, "ip link set eth0 up")
 	}
-	if !testkit.Poll(time.Minute, func() bool { return shell(m, "hb status | grep -q 'hb move postgresql'") == nil }) {
-		return fmt.Errorf("the status advises no switchover:\n%s", c.status())
+	if !testkit.Poll(time.Minute, func() bool { return shell(m, "hb status -v | grep -q a-node-loses-packets") == nil }) {
+		return fmt.Errorf("the status does not name the lossy node:\n%s", c.status())
 	}
-	out, _ := c.Run(2*time.Minute, m.Name(), "sh", "-c", "hb status; hb move postgresql -y")
-	c.t.Log(out)
-	return nil
+	runbook, err := os.ReadFile("../../docs/recovery/runbook.md")
+	must(c.t, err)
+	must(c.t, stopBalancer(c, m, true))
+	began := time.Now()
+	out, code := c.Run(4*time.Minute, m.Name(), "sh", "-c", string(lossyRemedy.FindSubmatch(runbook)[1]))
+	c.t.Logf("the remedy has ended with %d after %v: %s", code, time.Since(began), out)
+	return stopBalancer(c, m, false)
 }
 
 func stopBalancer(c *cluster, _ *machines.Machine, on bool) error {

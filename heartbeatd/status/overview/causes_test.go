@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/overview/samples"
@@ -73,5 +74,15 @@ func TestOnlyASoleLossyNodeIsLeft(t *testing.T) {
 		if list := Of(v).Problems; len(list) != 1 || !strings.Contains(fmt.Sprint(list[0].Next[0]), want) {
 			t.Errorf("%s: got %+v, want one problem whose first step has %q", lossy, list, want)
 		}
+	}
+}
+
+func TestNoSwitchoverIsAdvisedToACopyThatIsBehind(t *testing.T) {
+	v := samples.All["healthy"]()
+	v.Groups = v.Groups[:1]
+	v.Mirrors = []model.MirrorView{{Group: v.Groups[0].Key, Name: "r0", Connection: "WFConnection", Disk: "UpToDate", PeerDisk: "Outdated"}}
+	v.Warn("node_lossy", v.Groups[0].Owner, "it loses packets")
+	if next := fmt.Sprint(Of(v).Problems[0].Next); strings.Contains(next, "hb move") || !strings.Contains(next, "runbook") {
+		t.Errorf("the advice is %s, want the runbook instead of a switchover", next)
 	}
 }

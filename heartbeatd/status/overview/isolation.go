@@ -69,7 +69,12 @@ func (f *facts) nextWhenLossy(node string, repair []Step) (steps []Step) {
 		return []Step{{Text: "Both nodes lose packets to other hosts, so check the network that they share, and their load"}}
 	}
 	for _, g := range f.Groups {
-		if g.Owner == node {
+		behind := slices.ContainsFunc(f.Mirrors, func(m model.MirrorView) bool { return m.Group == g.Key && !m.Whole() })
+		switch {
+		case g.Owner != node:
+		case behind:
+			steps = append(steps, Step{Text: "Its clients probably lose packets too. The standby's copy of " + g.Label() + " is behind, so fail over as the runbook describes"})
+		default:
 			steps = append(steps, Step{"Its clients probably lose packets too. Switch over before the standby's copy falls behind", "hb move " + word(g.Label()), f.Node})
 		}
 	}
