@@ -12,17 +12,11 @@ const (
 	KindStopFailed  = "stop_failed"
 	KindGroupTwice  = "group_runs_twice"
 	KindOther       = "other" // This is the kind of a trouble that has none.
+
+	KindRecovering   = "service_recovering"
+	KindFilesUnknown = "config_unchecked" // One of the nodes cannot read a file.
+	KindCompleting   = "group_completing" // The group's new resources are about to run.
 )
-
-const KindRecovering = "service_recovering"
-
-// The kinds of the troubles.
-const (
-	KindFilesUnknown = "config_unchecked" // one of the nodes cannot read a file
-)
-
-// KindCompleting is the problem of a group whose new resources are about to run.
-const KindCompleting = "group_completing"
 
 // Kinds of problems of a mirror. Their subject is the mirror's name.
 const (

@@ -43,7 +43,7 @@ type Held struct {
 	Down         []string       `json:"down,omitempty"`      // These peers are dead and run nothing.
 	Lost         []string       `json:"lost,omitempty"`      // These peers are dead and may still run groups.
 	Single       bool           `json:"single,omitempty"`    // ha.cf had no other node.
-	// StopTimeExtended is cluster.Saved.StopTimeExtended.
+	// StopTimeExtended is model.Saved.StopTimeExtended.
 	StopTimeExtended bool `json:"stop_time_extended,omitempty"`
 }
 

@@ -68,7 +68,7 @@ func New(d Deps) *Applier {
 		selfstop: d.SelfStop, gate: d.Gate, recovery: d.Recovery, holdings: d.Holdings, strays: d.Strays, policy: d.Policy}
 }
 
-// Change is what a reload has changed in haresources. The fields are those of cluster.Saved.
+// Change is what a reload has changed in haresources. The fields are those of model.Saved.
 type Change struct {
 	Changed, New, Moved []string
 	Leftovers           bool
