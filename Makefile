@@ -41,7 +41,7 @@ ifneq ($(GO_FOUND),$(shell command -v go))
 export PATH := $(patsubst %/go,%:,$(GO_FOUND))$(PATH)
 endif
 ifeq ($(GO_FOUND)$(filter clean help test-status,$(MAKECMDGOALS)),)
-$(error Go 1.26 is needed and was not found. Install it from https://go.dev/dl/, or pass your PATH to sudo: sudo env "PATH=$$PATH" make $(MAKECMDGOALS))
+$(error Go 1.27 is needed and was not found. Install it from https://go.dev/dl/, or pass your PATH to sudo: sudo env "PATH=$$PATH" make $(MAKECMDGOALS))
 endif
 
 GO      = CGO_ENABLED=0 go
@@ -128,7 +128,7 @@ install-heartbeatd install-drbdd: install-%: build
 PACKAGES = bin/packages
 FORMATS  = deb rpm
 # For this machine, whatever the packages are for.
-NFPM     = env -u GOOS -u GOARCH go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2
+NFPM     = env -u GOOS -u GOARCH go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
 
 packages: build
 	@NFPM='$(NFPM)' FORMATS='$(FORMATS)' MAKE='$(MAKE)' etc/packaging/build.sh '$(VERSION)' '$(PACKAGES)' heartbeatd drbdd

@@ -3,7 +3,7 @@
 set -eu
 cd "$(dirname "$0")/.."
 since=$(sed -n 's/^ *new-from-rev: //p' .golangci.yml)
-version=2.12.2
+version=2.16.0
 
 [ -z "${CI:-}" ] || tests/tools.sh shellcheck=shellcheck
 go mod tidy -diff
@@ -16,14 +16,10 @@ fi
 # Without rename detection, the linters would take the lines of a moved file for new ones.
 export GIT_CONFIG_COUNT=2 GIT_CONFIG_KEY_0=diff.renameLimit GIT_CONFIG_VALUE_0=0 GIT_CONFIG_KEY_1=diff.renames GIT_CONFIG_VALUE_1=true
 
-# Built by somebody is a second's work, built here takes minutes.
-lint=$(command -v golangci-lint || true)
-if [ -z "$lint" ]; then
-	dir=${XDG_CACHE_HOME:-$HOME/.cache}/classicha-lint-$version
-	lint=$dir/bin/golangci-lint
-	[ -x "$lint" ] || { command -v micromamba >/dev/null && micromamba create -y -q -p "$dir" -c conda-forge "golangci-lint=$version" >/dev/null; } ||
-		GOFLAGS='' GOBIN="$dir/bin" go install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$version"
-fi
+# The linter refuses a module for a newer Go than the one that has built it, so a packaged copy may not do.
+dir=${XDG_CACHE_HOME:-$HOME/.cache}/classicha-lint-$version-$(go env GOVERSION)
+lint=$dir/golangci-lint
+[ -x "$lint" ] || GOBIN="$dir" go install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$version"
 
 # A cached finding keeps the path of the clone in which it was made, and would not count as new code in another clone.
 failed_in=${XDG_CACHE_HOME:-$HOME/.cache}/classicha-lint-failed

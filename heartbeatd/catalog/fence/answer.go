@@ -61,8 +61,8 @@ func listLine(l string) (plug, label string, ok bool) {
 		return m[1], "", true
 	}
 	plug, label, ok = strings.Cut(l, ",")
-	if i := strings.LastIndexByte(label, ','); i >= 0 && contains([]string{"on", "off", "unknown"}, strings.TrimSpace(label[i+1:])) {
-		label = label[:i]
+	if name, power, ok := strings.CutLast(label, ","); ok && contains([]string{"on", "off", "unknown"}, strings.TrimSpace(power)) {
+		label = name
 	}
 	plug = strings.TrimSpace(plug)
 	return plug, strings.TrimSpace(label), ok && plug != ""
@@ -76,8 +76,8 @@ func (d Device) List(text string) []Outlet {
 	case d.Type == "fence_skalar": // It prints NAME,UUID, and accepts only the UUID as a plug.
 		var swapped strings.Builder
 		for l := range strings.Lines(text) {
-			if i := strings.LastIndexByte(l, ','); i >= 0 {
-				swapped.WriteString(strings.TrimSpace(l[i+1:]) + "," + l[:i] + "\n")
+			if first, last, ok := strings.CutLast(l, ","); ok {
+				swapped.WriteString(strings.TrimSpace(last) + "," + first + "\n")
 			}
 		}
 		text = swapped.String()

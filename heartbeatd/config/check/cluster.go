@@ -119,8 +119,8 @@ func (k *checker) helpers() {
 func (k *checker) logs() {
 	log := k.c.HA.Log
 	for _, file := range []string{log.LogFile, log.DebugFile} {
-		if i := strings.LastIndexByte(file, '/'); i > 0 && k.env.FileAt(file[:i], config.Directory).Kind != config.Directory {
-			k.warn(config.Pos{}, fmt.Sprintf("the directory of %s does not exist", file), "mkdir -p "+file[:i])
+		if dir, _, ok := strings.CutLast(file, "/"); ok && dir != "" && k.env.FileAt(dir, config.Directory).Kind != config.Directory {
+			k.warn(config.Pos{}, fmt.Sprintf("the directory of %s does not exist", file), "mkdir -p "+dir)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func enterRepository(t *testing.T) {
 		t.Fatal(err)
 	}
 	enterSample(t)
-	write(t, "go.mod", "module sample\ngo 1.26\n")
+	write(t, "go.mod", "module sample\ngo 1.27\n")
 	write(t, "Makefile", sampleMakefile)
 	for _, name := range []string{"HA_TEST_RESULTS", "MAKEFLAGS", "ONLY"} {
 		t.Setenv(name, "")
