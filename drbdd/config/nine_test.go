@@ -141,9 +141,9 @@ func TestNineOneSentence(t *testing.T) {
 		"connection { host alpha address 10.0.0.1:1 via proxy on alpha { inside 127.0.0.1:2; outside 10.0.0.1:3; } host bravo address 10.0.0.2:1; }": "DRBD Proxy",
 		"connection { " + ends + " volume 0 { disk { c-max-rate 1M; } } }":                                                                           "volume of each host",
 		pair + "options { quorum majority; on-no-quorum io-error; }":                                                                                 "write quorum off;",
-		pair + `net { transport "rdma"; }`:                                                                                                           "write transport tcp;",
-		pair + "disk { block-size 4096; }":                                                                                                           "sector size",
-		pair + "} require-drbd-module-version-ge 9.1.0; common {":                                                                                    "reports itself as DRBD 8.4",
+		pair + `net { transport "rdma"; }`:                        "write transport tcp;",
+		pair + "disk { block-size 4096; }":                        "sector size",
+		pair + "} require-drbd-module-version-ge 9.1.0; common {": "reports itself as DRBD 8.4",
 	} {
 		_, found := parse(nineHosts + body + "}")
 		if said := found.AtLeast(config.Error).Lines(); strings.Count(said, "\n") != 1 || !strings.HasPrefix(said, "/etc/drbd.conf:2: ") || !strings.Contains(said, want) {

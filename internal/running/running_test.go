@@ -11,7 +11,7 @@ import (
 var outputs = map[string]string{
 	"drbdd 8.4.11 (api:1/proto:86-101)\ndrbdd 0.1.0, behaves as DRBD 8.4.11\n":   "0.1.0",
 	"heartbeatd 0.2.0, behaves as Heartbeat 3.0.6 (commit 0123456789ab-dirty)\n": "0.2.0 (commit 0123456789ab-dirty)",
-	"3.0.6 (node: 958e11be8686)\n":                                               "",
+	"3.0.6 (node: 958e11be8686)\n": "",
 }
 
 func TestParseVersion(t *testing.T) {

@@ -34,9 +34,9 @@ func TestCheckOfPostgreSQLCoversItsStart(t *testing.T) {
 		"echo 'host shop shop 192.0.2.77 scram-sha-256' >>pg_hba.conf":       "invalid IP mask",
 		"echo 'hostssl shop shop 192.0.2.77/32 scram-sha-256' >>pg_hba.conf": "",
 		`echo "unix_socket_directories='$dir, /missing'" >>postgresql.conf`:  "/missing",
-		": >pg_hba.conf":                  "no entries",
-		"echo 'ssl=on' >>postgresql.conf": "server.crt",
-		"echo 'prot=1' >>postgresql.conf": "prot",
+		": >pg_hba.conf":                                                           "no entries",
+		"echo 'ssl=on' >>postgresql.conf":                                          "server.crt",
+		"echo 'prot=1' >>postgresql.conf":                                          "prot",
 		`echo "shared_preload_libraries='plpgsql, typo'" >>postgresql.conf`:        "typo is not installed",
 		`printf "shared_preload_libraries='plpgsql'\nport=6543" >>postgresql.conf`: "",
 	} {

@@ -94,7 +94,7 @@ func (s *store) trouble() string {
 // writeHolder returns what is wrong with the disk, in words that are short and do not change from one write to the next.
 func writeHolder(path, holder string) (problem string) {
 	file := durable.File{Path: path, Mode: 0o644}
-	<-writer.Submit(writer.Request{Op: writer.OpReserve, File: file}) // The write reports the same failures.
+	<-writer.Submit(writer.Request{Op: writer.OpReserve, File: file}) //nolint:errcheck // The write reports the same failures.
 	if err := <-writer.Submit(writer.Request{Op: writer.OpWrite, File: file, Data: []byte(holder + "\n")}); err != nil {
 		if errno := unix.Errno(0); errors.As(err, &errno) {
 			return errno.Error()

@@ -130,8 +130,11 @@ func (s *session) run(ctx context.Context) error {
 	}
 	s.interrupt(ctx, drillstate.Aborted, cmp.Or(context.Cause(ctx), errKilled).Error())
 	abort(nil)
-	ended := make(chan error, 1)
-	go func() { ended <- warden.Wait() }()
+	ended := make(chan struct{})
+	go func() {
+		_ = warden.Wait() // The drill's result is known already.
+		close(ended)
+	}()
 	select {
 	case <-ended:
 	case <-time.After(endLimit):
