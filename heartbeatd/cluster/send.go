@@ -103,13 +103,17 @@ func (n *Node) publish() {
 }
 
 // muteIfIsolated drops the messages of this Step, as a broken cable would. Pings and requests to the witness continue.
-// A last status with a short deadtime lets the peer fence a Primary without waiting for a second deadtime.
+// A last status spares the peer a second deadtime: it shows that this node receives nothing, or has a short deadtime for a
+// peer that can fence.
 func (n *Node) muteIfIsolated() {
 	wasMuted := n.muted
 	switch n.muted = n.isIsolated(); {
 	case !n.muted:
 	case !wasMuted && n.cfg.Fencing && n.storage.Mirrors.Primary() && !n.life.Exiting:
 		n.sendStatusDT(min(n.roster.OwnDeadtime(), 2*n.cfg.Keepalive))
+		n.drainLoop()
+	case !wasMuted && n.votes.Enforced() && n.storage.Mirrors.Primary() && !n.life.Exiting:
+		n.sendStatus()
 		n.drainLoop()
 	default:
 		n.acts = slices.DeleteFunc(n.acts, func(a Action) bool { _, sends := a.(Send); return sends })

@@ -1,6 +1,7 @@
 package world_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -30,4 +31,27 @@ func TestALostBalancerOrWitnessMovesNothing(t *testing.T) {
 			t.Errorf("%s has reset a node", fault)
 		}
 	}
+}
+
+// A daemon that has just started announces a longer deadtime, and waits longer for its turn at the witness.
+func TestAStandbyThatHasJustStartedGetsTheVoteOfACutOffNode(t *testing.T) {
+	for _, fault := range []string{"cut eth", "drop eth"} {
+		for after := 2 * time.Second; after <= 6*time.Second; after += time.Second {
+			t.Run(fmt.Sprint(fault, " after ", after), func(t *testing.T) {
+				t.Parallel()
+				survive(t, world.Rented, world.Progress{From: faultAt + after, Outage: 20 * time.Second},
+					world.Fault{At: faultAt, Do: "kill heartbeatd", On: standby, For: 100 * time.Millisecond},
+					world.Fault{At: faultAt + after, Do: fault, On: active, For: time.Minute})
+			})
+		}
+	}
+}
+
+// The node stops its heartbeats when it has lost its ping node. Its peer must learn first that it receives nothing.
+func TestANodeThatReceivesOnlyFromTheWitnessLosesTheVote(t *testing.T) {
+	var faults []world.Fault
+	for _, fault := range []string{"cut eth in", "cut serial in", "cut replication in"} {
+		faults = append(faults, world.Fault{At: faultAt, Do: fault, On: active, For: time.Minute})
+	}
+	survive(t, "W", world.Progress{From: faultAt, Outage: 20 * time.Second}, faults...)
 }

@@ -118,19 +118,26 @@ func (v Vote) request() Decision[VoteVerdict] {
 // nodes declare each other dead up to one keepalive apart.
 func (v Vote) turn() time.Time {
 	after := func(keepalives time.Duration) time.Time { return v.DeadAt.Add(keepalives * v.Keepalive) }
-	yielded := after(4).Add(v.PeerLag)
-	switch last := v.StopAt.Add(-time.Second); {
+	switch {
 	case v.Active && !v.CutOff:
 		return v.DeadAt
-	case v.Active && !v.Pauses && !v.StopAt.IsZero() && last.Before(yielded):
-		return last
 	case v.Active:
-		return yielded
+		return Yield(v.DeadAt.Add(v.PeerLag), v.Keepalive, v.StopAt, v.Pauses)
 	case v.CutOff:
 		return later(after(6).Add(v.PeerLag), v.BackAt.Add(v.Deadtime))
 	}
 	// When the network returns, the active node needs a moment to reach the witness or this node.
 	return later(after(2).Add(v.PeerLag), v.BackAt.Add(v.Deadtime))
+}
+
+// Yield returns when an active node that is cut off requests the vote, if it would otherwise do so at usual. The standby's
+// turn comes first, unless this node would have to stop its groups meanwhile.
+func Yield(usual time.Time, keepalive time.Duration, stopAt time.Time, pauses bool) time.Time {
+	yielded := usual.Add(4 * keepalive)
+	if last := stopAt.Add(-time.Second); !pauses && !stopAt.IsZero() && last.Before(yielded) {
+		return last
+	}
+	return yielded
 }
 
 // Ballot is the evidence after the witness has answered a request for its vote.

@@ -83,11 +83,19 @@ func (ev *Voter) LastCall() time.Time {
 	if p := ev.roster.Partner(); p == nil || ev.votes.Gone(p) || !ev.witness.State().MayAsk() || ev.life.InMaintenance() || !ev.votes.MustStop() {
 		return time.Time{}
 	}
-	wait := model.StartupMargin
-	if ev.cfg.PauseWithoutQuorum && ev.storage.HasPrimary() && !ev.clientnet.LostWith(ev.roster.Other(), ev.votes.Of(ev.roster.Other()).Confirmed) && !ev.storage.LacksData() {
-		wait = min(wait, ev.cfg.Keepalive) // A standby that has just started is declared dead late, and would otherwise ask first.
+	peer, deadAt := ev.roster.Other(), ev.votes.LastConfirmed().Add(ev.cfg.Deadtime)
+	last := deadAt.Add(model.StartupMargin)
+	switch {
+	case ev.clientnet.LostWith(peer, ev.votes.Of(peer).Confirmed) || ev.storage.LacksData():
+		return model.Later(last, arbiter.Yield(last, ev.cfg.Keepalive, ev.votes.StopBegin(), ev.pauses()))
+	case ev.cfg.PauseWithoutQuorum && ev.storage.HasPrimary(): // A standby that has just started is declared dead late, and would otherwise ask first.
+		return model.Earlier(last, deadAt.Add(ev.cfg.Keepalive))
 	}
-	return ev.votes.LastConfirmed().Add(ev.cfg.Deadtime + wait)
+	return last
+}
+
+func (ev *Voter) pauses() bool {
+	return ev.selfstop.Pause.Stage != arbiter.NotPaused || ev.selfstop.CanPause()
 }
 
 func (ev *Voter) Peer() witnessclient.Peer {
@@ -105,7 +113,7 @@ func (ev *Voter) Peer() witnessclient.Peer {
 func (ev *Voter) Candidate() arbiter.Candidate {
 	c := arbiter.Candidate{
 		Active: ev.groups.RunsSomething(), CutOff: ev.roster.Other().Fencing.CutOff || ev.storage.LacksData(), Futile: ev.storage.CannotServe() != "", Maintenance: ev.life.InMaintenance(),
-		LastCall: ev.LastCall(), Blocked: ev.storage.ClaimUnanswered(), Pauses: ev.selfstop.Pause.Stage != arbiter.NotPaused || ev.selfstop.CanPause(),
+		LastCall: ev.LastCall(), Blocked: ev.storage.ClaimUnanswered(), Pauses: ev.pauses(),
 	}
 	if p := ev.roster.Other(); p.WasHeard() && !ev.votes.Of(p).Confirmed.After(ev.clock.Started.Add(model.StartupTime)) {
 		c.PeerLag = max(ev.cfg.Deadtime+model.StartupMargin-max(p.Deadtime, ev.cfg.Deadtime), 0)
