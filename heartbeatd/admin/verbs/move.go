@@ -22,7 +22,7 @@ var moveVerb = verb{
 	Name: "move", Operands: "GROUP [NODE]", Summary: "switch a group over to another node",
 	Details: `This verb switches the group over to NODE, by default to the standby, and waits until its health checks pass there.
 After an interrupted "hb move", the default is that command's target, so that a repetition does not move the group back.
-It refuses a node on which the group is known not to work or has failed its standby drill, and with --force too if its disk is disconnected and has no current copy.
+It refuses a node on which the group is known not to work, that its load balancer cannot reach, or that has failed its standby drill, and with --force too if its disk is disconnected and has no current copy.
 It also refuses to leave data behind that a service is known to keep outside its mirror, and a node with another major version or sort order of a database.
 Without "failover per-group" in haext.cf, two nodes move all groups
 of a preferred node together; the plan names them.`,

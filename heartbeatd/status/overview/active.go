@@ -52,8 +52,9 @@ func ActiveHere(v cluster.View, group string) Activity {
 		return NoSuchGroup
 	}
 	g := v.Groups[i]
-	// A daemon that has adopted its groups needs a moment to hear its peer again.
-	lacksQuorum := v.Quorum != nil && !v.Quorum.Have && v.Quorum.Policy == "stop" && v.Now.Sub(v.Started).Milliseconds() >= v.DeadtimeMS
+	// After a restart of either daemon, the two need a moment to hear each other again.
+	lostNode := slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Type != "ping" && n.Status == "dead" })
+	lacksQuorum := v.Quorum != nil && !v.Quorum.Have && v.Quorum.Policy == "stop" && lostNode && v.Now.Sub(v.Started).Milliseconds() >= v.DeadtimeMS
 	mustYield := g.Disabled || !v.Maintenance && (v.Shutdown || lacksQuorum)
 	if g.Owner != v.Node || g.State != "running" || len(g.AlsoOn)+len(g.Absent) > 0 || mustYield || has("groups_paused") {
 		return Inactive

@@ -16,6 +16,7 @@ func TestActiveHere(t *testing.T) {
 		{func(v *cluster.View) { v.Quorum = &cluster.QuorumView{Policy: "freeze"} }, Active},
 		{func(v *cluster.View) { v.Quorum = &cluster.QuorumView{Policy: "stop"} }, Inactive},
 		{func(v *cluster.View) { v.Quorum, v.DeadtimeMS = &cluster.QuorumView{Policy: "stop"}, 3000 }, Active},
+		{func(v *cluster.View) { v.Quorum, v.Nodes[0].Status = &cluster.QuorumView{Policy: "stop"}, "init" }, Active},
 		{func(v *cluster.View) { v.Shutdown = true }, Inactive},
 		{func(v *cluster.View) { v.Shutdown, v.Maintenance = true, true }, Active},
 		{func(v *cluster.View) { v.Groups[0].Owner = "b" }, Inactive},
@@ -27,6 +28,7 @@ func TestActiveHere(t *testing.T) {
 		{func(v *cluster.View) { v.Groups[0].Name = "shop" }, NoSuchGroup},
 	} {
 		v := cluster.View{Node: "a", Groups: []cluster.GroupView{{Name: "wiki", Key: "db", Resources: []string{"db"}, Owner: "a", State: "running"}}}
+		v.Nodes = []cluster.NodeView{{Name: "b", Status: "dead"}}
 		if c.change(&v); ActiveHere(v, "wiki") != c.want {
 			t.Errorf("case %d: got %q, want %q", i, ActiveHere(v, "wiki"), c.want)
 		}

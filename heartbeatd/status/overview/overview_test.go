@@ -201,7 +201,7 @@ func TestWordsOfAProgramAreShownUnchanged(t *testing.T) {
 		whole := problem.Trouble{Node: "serv-a", Kind: kind, Subject: "drbddisk::r0", Text: parts.Text}
 		for want, trouble := range map[string]problem.Trouble{"it fails: " + output: parts, parts.Text: whole} {
 			v := samples.Healthy()
-			v.Troubles = []problem.Trouble{problem.Trouble(trouble)}
+			v.Troubles = []problem.Trouble{trouble}
 			if got := Of(v).Problems[0].Text; got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}

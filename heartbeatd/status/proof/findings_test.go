@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/model"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/proof"
 )
@@ -289,10 +290,24 @@ func TestTheStatusPortIsPartOfThePath(t *testing.T) {
 	p.listeners, p.reach = proof.Listeners{Complete: true, Own: netip.MustParseAddr(addressOf["a"])}, proof.Reach{Taken: true}
 	p.run(60)
 	p.want(t, health.OK, "")
-	p.blocks = map[string]bool{addressOf["b"]: true}
-	p.run(60)
-	p.want(t, health.Warning, "blocks port 9664 at the standby's address")
-	p.blocks, p.reach = nil, proof.Reach{Error: "no answer"}
+	for _, p.resets = range []bool{true, false} {
+		p.blocks = map[string]bool{addressOf["b"]: !p.resets}
+		p.run(9)
+		p.want(t, health.Warning, "blocks port 9664 at the standby's address")
+		if v := &p.nodes[0].view; !strings.Contains(proof.ObjectionTo(v, v.Groups[0], "b").Reason, "9664") {
+			t.Error("nothing speaks against a switchover to the node whose status port is blocked")
+		}
+		p.blocks, p.resets = nil, false
+		p.run(60)
+		p.want(t, health.OK, "")
+	}
+	v := cluster.View{Troubles: []problem.Trouble{{Kind: "status_port_closed", Subject: "b", Text: "taken"}}}
+	for resource, want := range map[string]string{"postgresql": "taken", "192.0.2.10": ""} {
+		if got := proof.ObjectionTo(&v, cluster.GroupView{Owner: "a", Resources: []string{resource}}, "b").Reason; got != want {
+			t.Errorf("the objection for %s is %q, want %q", resource, got, want)
+		}
+	}
+	p.reach = proof.Reach{Error: "no answer"}
 	p.run(60)
 	p.want(t, health.Warning, "b cannot reach the status port 192.0.2.1:9664")
 }

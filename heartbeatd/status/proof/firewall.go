@@ -17,6 +17,7 @@ import (
 // Firewall is the Result for a port at a peer's own address.
 type Firewall struct {
 	Admits bool       // The peer's TCP has answered, if only with a reset.
+	Reset  bool       // It has answered with a reset.
 	Missed bool       // The port is open at the peer, but no test of the same port has reached this node in time.
 	Own    netip.Addr // This is the node's own address on the network of the group's first virtual IP, or else on its first heartbeat link.
 }
@@ -42,6 +43,14 @@ func (t *Tracker) firewallTargets(now time.Time, v *cluster.View, g int) (list [
 	return list
 }
 
+// statusPortTime is how long the standby's status port may be closed, for example while its daemon is replaced.
+const statusPortTime = 3 * time.Second
+
+// testsStatusOfStandby reports whether p is the active node's test of that port. It is always open, unlike those of a service.
+func (t *Tracker) testsStatusOfStandby(p *Probe) bool {
+	return p.Peer.IsValid() && p.owner == t.node && t.Groups[p.Group].AtNode && p.Port.Port() == t.Status.Port()
+}
+
 func (f Firewall) judge(t *Tracker, p *Probe) finding {
 	p.ports = nil
 	if p.owner != t.node || !t.Groups[p.Group].AtNode { // Otherwise the sockets decide.
@@ -50,6 +59,9 @@ func (f Firewall) judge(t *Tracker, p *Probe) finding {
 	blocked := func(standby netip.Addr) finding {
 		text := fmt.Sprintf("clients could not reach group %s after a failover: a firewall blocks port %d at the standby's address %s, but not on %s",
 			t.groups[p.Group].Label(), p.Port.Port(), standby, p.owner)
+		if t.testsStatusOfStandby(p) {
+			return finding{kind: KindBlockedOnStandby, text: text, grace: statusPortTime}
+		}
 		return finding{kind: KindBlockedOnStandby, text: text, grace: acceptTime}
 	}
 	switch isOwner := p.owner == t.node; {
@@ -57,7 +69,7 @@ func (f Firewall) judge(t *Tracker, p *Probe) finding {
 		return blocked(f.Own)
 	case f.Admits && !isOwner && p.Expects == 0:
 		p.ports = []netip.AddrPort{p.Port}
-	case !f.Admits && isOwner:
+	case !f.Admits && isOwner, f.Reset && t.testsStatusOfStandby(p) && !t.Status.Addr().IsValid(): // The standby may have named another address.
 		return blocked(p.Peer)
 	}
 	return finding{}

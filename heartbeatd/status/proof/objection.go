@@ -3,7 +3,9 @@ package proof
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
+	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster"
 )
 
@@ -23,7 +25,22 @@ func ObjectionTo(v *cluster.View, g cluster.GroupView, target string) Objection 
 			return Objection{cmp.Or(u.Reason, target+" cannot run it"), "anyway"}
 		}
 	}
-	return Objection{OtherVersion(v, g, target), "anyway"}
+	return Objection{cmp.Or(OtherVersion(v, g, target), unreachableAt(v, g, target)), "anyway"}
+}
+
+// unreachableAt returns why clients or their load balancer would not reach a group at the target's own address. For a
+// virtual IP the same finding is only a hint, because a firewall may admit just that address.
+func unreachableAt(v *cluster.View, g cluster.GroupView, target string) string {
+	if slices.ContainsFunc(g.Resources, func(word string) bool { return catalog.DescribeWord(word).VIP.IP.IsValid() }) {
+		return ""
+	}
+	for _, t := range v.Troubles {
+		blocked := t.Kind == KindBlockedOnStandby && t.Subject == g.Key && (t.Node == g.Owner || t.Node == target)
+		if blocked || t.Kind == "status_port_closed" && t.Subject == target {
+			return t.Text
+		}
+	}
+	return ""
 }
 
 // Refusal returns the error of a command that has --force, or nil.

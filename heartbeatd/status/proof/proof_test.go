@@ -137,7 +137,7 @@ func (p *pair) answer(n *node, probes []*proof.Probe) (waiting []*proof.Probe) {
 			result = p.space
 		} else if probe.Peer.IsValid() {
 			result = proof.Firewall{Admits: !p.blocks[probe.Peer.String()], Own: netip.MustParseAddr(addressOf[n.view.Node]),
-				Missed: probe.Expects > 0 && (p.resets || p.blocks[addressOf[n.view.Node]])}
+				Reset: p.resets && n.view.Node == p.owner, Missed: probe.Expects > 0 && (p.resets || p.blocks[addressOf[n.view.Node]])}
 		} else if probe.Port.IsValid() {
 			result = p.reach
 		}

@@ -212,9 +212,9 @@ func (t *Tracker) Done(now time.Time, p *Probe, r Result) (news bool) {
 	switch costly, isPaced := r.(paced); {
 	case isPaced:
 		p.next = now.Add(costly.pause(now, p))
-	case p.since.IsZero():
+	case p.since.IsZero() && !t.testsStatusOfStandby(p):
 		p.next = now.Add(afterPass)
-	case p.shown:
+	case p.shown, p.since.IsZero():
 		p.next = now.Add(afterProblem)
 	default:
 		p.next = now.Add(afterDoubt)
@@ -324,5 +324,5 @@ func (t *Tracker) Troubles() (list []problem.Trouble) {
 func (f finding) trouble(subject string) problem.Trouble {
 	row := problem.Of(f.kind)
 	t := problem.Trouble{Kind: f.kind, Subject: subject, Text: f.text, Critical: row.Severity == problem.Critical && !row.Is(problem.Advisory)}
-	return problem.Trouble(t.Quote(": ", f.names).Advise(problem.AfterSemicolon, f.remedy))
+	return t.Quote(": ", f.names).Advise(problem.AfterSemicolon, f.remedy)
 }

@@ -67,7 +67,8 @@ func (h *Host) firewall(ctx context.Context, t proof.Target) proof.Firewall {
 		return proof.Firewall{Admits: true} // Nothing is known against the peer, and it gets no address to try.
 	}
 	err := tickle.Knock(ctx, netip.AddrPortFrom(t.Peer, t.Port.Port()))
-	result := proof.Firewall{Admits: err == nil || errors.Is(err, tickle.ErrReset), Own: own.Addr()}
+	reset := errors.Is(err, tickle.ErrReset)
+	result := proof.Firewall{Admits: err == nil || reset, Reset: reset, Own: own.Addr()}
 	if err == nil && t.Expects > 0 {
 		result.Missed = errors.Is(tickle.AwaitKnock(ctx, netip.AddrPortFrom(own.Addr(), t.Port.Port()), t.Expects), os.ErrDeadlineExceeded)
 	}

@@ -91,7 +91,7 @@ func TestPageHasNoOutputOfAProgram(t *testing.T) {
 			v.Groups[1].Reason, v.Failures = secret, []model.FailureView{{Time: v.Now, Reason: secret}}
 			var journal overview.Journal
 			journal.See(v)
-			v.Troubles = []problem.Trouble{problem.Trouble(trouble)}
+			v.Troubles = []problem.Trouble{trouble}
 			status := journal.See(v)
 			text, err := HTML(status, journal.Events, Options{})
 			if err != nil || strings.Contains(string(text)+metrics.Text(v, strings.ToLower), secret) {
