@@ -206,7 +206,7 @@ func (d *Daemon) snapshot() cluster.View {
 	if len(unread) > 0 && !d.inUse.reloadAccepted() {
 		t := problem.Trouble{Node: v.Node, Kind: "reload_needed", Subject: v.Node, Text: "changed since heartbeat loaded the configuration"}.
 			Quote(": ", strings.Join(unread, ", ")).Advise(problem.AfterSemicolon, `run "systemctl reload heartbeat" (or "heartbeat -r") on `+v.Node)
-		v.Warnings, v.Causes = append(v.Warnings, t.Text), append(v.Causes, problem.Trouble(t))
+		v.Warnings, v.Causes = append(v.Warnings, t.Text), append(v.Causes, t)
 	}
 	for _, m := range d.links.Media() {
 		if s := m.Stats(); !s.Open {

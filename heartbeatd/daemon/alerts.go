@@ -62,7 +62,7 @@ func alertTroubles(o alert.Options, executable func(path string) bool, failure f
 		default:
 			continue
 		}
-		list = append(list, problem.Trouble(t))
+		list = append(list, t)
 	}
 	return list
 }

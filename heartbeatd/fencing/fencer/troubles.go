@@ -64,7 +64,7 @@ func (f *Fencer) Troubles() (list []problem.Trouble) {
 		t := problem.Trouble{Kind: kind, Subject: subject, Text: "STONITH device " + subject + " " + state}
 		remedy += " on " + self
 		room := max(maxTrouble-len(t.Text+": ; "+remedy), maxTrouble/5)
-		list = append(list, problem.Trouble(t.Quote(": ", wording.Abridge(output, room)).Advise(problem.AfterSemicolon, remedy)))
+		list = append(list, t.Quote(": ", wording.Abridge(output, room)).Advise(problem.AfterSemicolon, remedy))
 	}
 	for _, g := range f.Gaps() {
 		add("fence_no_device", g.Node, "%s cannot fence %s: %s", self, g.Node, g.Why)

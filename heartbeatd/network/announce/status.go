@@ -78,7 +78,7 @@ func (r *Reconciler) Problem() problem.Trouble {
 		t.Kind, t.Text = KindUnreadable, fmt.Sprintf("traffic would not follow a failover to %s: ", c.Node)
 	}
 	t.Text = r.prefix() + t.Text
-	return problem.Trouble(t.Quote("", output))
+	return t.Quote("", output)
 }
 
 func (r *Reconciler) prefix() string { return "announce " + r.cfg.Subject + ": " }

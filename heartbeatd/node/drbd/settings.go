@@ -43,7 +43,7 @@ func (w *Watch) watchSettings(ctx context.Context) {
 		list := slices.Concat(keyTroubles(w.o.Node, running, time.Now()), waitTroubles(w.o.Node, running), fileTroubles(w.o.Node, running),
 			storeTroubles(w.o.Node, w.o.Backups, running))
 		for _, d := range differences(w.o.Node, drbdenv.MainFile(), w.uses, running) {
-			list = append(list, problem.Trouble(problem.Trouble{Kind: d.kind, Subject: d.subject, Text: d.text}.Advise(problem.InBrackets, d.remedy)))
+			list = append(list, problem.Trouble{Kind: d.kind, Subject: d.subject, Text: d.text}.Advise(problem.InBrackets, d.remedy))
 		}
 		if !slices.Equal(list, reported) {
 			reported = list

@@ -215,7 +215,7 @@ func (t *Tracker) Troubles(now time.Time) (list []problem.Trouble) {
 	if t.Failure != "" {
 		failed := problem.Trouble{Kind: cluster.KindBackupFailed, Subject: t.Key, Text: about + "failed on " + t.Node}
 		room := max(longestProblem-len(failed.Text+": "), longestProblem/5)
-		list = append(list, problem.Trouble(failed.Quote(": ", wording.Abridge(t.Failure, room))))
+		list = append(list, failed.Quote(": ", wording.Abridge(t.Failure, room)))
 	}
 	informed := len(t.peers) > 0 || now.Sub(t.firstSeen) >= settleTime
 	first := !slices.ContainsFunc(t.peers, func(r report) bool { return r.node < t.Node })

@@ -184,7 +184,7 @@ func (t *Tracker) Troubles(now time.Time, node string) (list []problem.Trouble) 
 		if found = found.Quote(": ", output); kind == KindMissed { // The cause of a failure needs all the room.
 			found = found.Advise(problem.InBrackets, "run hb drill --standby there")
 		}
-		list = append(list, problem.Trouble(found))
+		list = append(list, found)
 	}
 	limit := missedAfter + t.Drill.Timeout
 	if t.Drill.Auto {

@@ -49,7 +49,7 @@ func (j *judge) nodes() {
 	for _, n := range j.v.Nodes {
 		if dead := deadLinksTo(j.v, n); len(dead) > 0 {
 			t := problem.Trouble{Kind: model.KindLinkDead, Subject: n.Name, Node: j.v.Node, Text: j.v.Node + " receives no heartbeats from " + n.Name}
-			j.addTrouble(byCount, problem.Trouble(t.Quote(" on ", strings.Join(dead, ", "))))
+			j.addTrouble(byCount, t.Quote(" on ", strings.Join(dead, ", ")))
 		}
 	}
 }

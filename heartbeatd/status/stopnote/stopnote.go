@@ -75,7 +75,7 @@ func (n *Note) Troubles(v *cluster.View, m Machine) []problem.Trouble {
 		remedy += fmt.Sprintf(", or go back with %q", n.GiveUp)
 	}
 	t := problem.Trouble{Kind: Kind, Subject: n.Name, Critical: true, Text: n.Name + " " + cause + " has not finished"}
-	return []problem.Trouble{problem.Trouble(t.Advise(problem.InBrackets, remedy))}
+	return []problem.Trouble{t.Advise(problem.InBrackets, remedy)}
 }
 
 func (n *Note) abandoned(v *cluster.View, m Machine) bool {

@@ -20,7 +20,7 @@ func Interrupted(data []byte, m Machine) []problem.Trouble {
 		return nil
 	}
 	t := problem.Trouble{Kind: health.KindInterrupted, Subject: record.Value.Node, Text: "a command was interrupted on " + record.Value.Node}
-	return []problem.Trouble{problem.Trouble(t.Quote(": ", record.Value.Title))}
+	return []problem.Trouble{t.Quote(": ", record.Value.Title)}
 }
 
 // NamesVerb reports whether a VerbFile with this content belongs to a verb that runs or was interrupted.

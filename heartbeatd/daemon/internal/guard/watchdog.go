@@ -99,7 +99,7 @@ func (w *Watchdog) Check() (report cluster.HostTroubles, changed bool) {
 	report = cluster.HostTroubles{Source: "watchdog"}
 	if t.Text != "" {
 		w.Log.Warnf("%s", t.Text)
-		report.List = []problem.Trouble{problem.Trouble(t)}
+		report.List = []problem.Trouble{t}
 	}
 	return report, true
 }
