@@ -51,6 +51,7 @@ func DrawClassic(seed uint64) Config {
 // loneWrites is what the world knows about the writes of a group that only one machine has. Zero times mean never.
 type loneWrites struct {
 	first time.Duration // A client got the first acknowledgement at this time.
+	last  time.Duration // It got the last one at this time.
 	known time.Duration // The daemon has run for noticeTime after such a write, and could have sent a message about it.
 	heard time.Duration // The peer's daemon then got one.
 
@@ -74,6 +75,9 @@ func (w *World) acknowledged(s *service, durable bool) {
 	if o.alone.first == 0 || w.except("loneWritesUnheard", o.alone.heard == 0 || s.activeAt <= o.alone.heard && w.Now()-o.alone.heard < settleLimit) {
 		return
 	}
+	if w.except("clientsLeftUnseen", s.activeAt <= o.alone.heard && o.alone.last-o.alone.first < noticeTime/2) {
+		return
+	}
 	// A client that has come within a heartbeat or two of the repair counts for neither side.
 	margin := 2*w.c.Keepalive + noticeTime
 	if !w.except("bothHadClients", s.alone.first < o.alone.heard-w.c.Keepalive-noticeTime/2 || s.alone.first < o.alone.first+margin) {
@@ -90,7 +94,7 @@ func (w *World) forgetLoneWrites(g int) {
 
 func (w *World) noteLoneWrite(s *service, durable bool) {
 	h, alone := s.m.heart, &s.alone
-	alone.history = s.pair.History(s.m.i)
+	alone.history, alone.last = s.pair.History(s.m.i), w.Now()
 	if alone.first == 0 {
 		alone.first = w.Now()
 	}
