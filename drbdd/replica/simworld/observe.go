@@ -156,7 +156,7 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 	w := v.w
 	w.stats.Resyncs++
 	t, s := &v.lin[n.i], &v.lin[1-n.i]
-	if s.br == t.br && s.br != nil && !s.current {
+	if s.br != nil && !s.current && (s.br == t.br || t.br != nil && s.br.descends(t.br)) {
 		s.current = v.holdsAll(1-n.i, s.br)
 	}
 	same := s.current && s.br == t.br
