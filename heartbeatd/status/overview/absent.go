@@ -46,7 +46,7 @@ func NotRunning(node string) Problem {
 func UnknownHost(host, former string) Problem {
 	return absent("host_name_unknown", host, "heartbeat cannot start, because the host name "+host+" is not a node in ha.cf",
 		Step{Text: "Give the host its name in ha.cf again", Command: "hostnamectl set-hostname " + cmp.Or(former, "NAME")},
-		Step{Text: "heartbeat then starts, unless it was stopped. In that case, run", Command: startCommand})
+		Step{Text: "heartbeat then starts by itself, unless it was stopped. To see that, run", Command: "hb status"})
 }
 
 // NoAnswer is the cause on a node whose daemon exists, but gives no current View.
