@@ -21,7 +21,7 @@ const nodeMemory = 512 << 20
 const overloadScript = `load() { systemd-run -q --slice=overload -p OOMScoreAdjust=1000 -p Restart=always sh -c "$1"; }
 load 'exec dd if=/dev/zero of=/dev/null bs=384M'
 load 'while :; do dd if=/dev/zero of=/root/load bs=1M count=400 conv=fsync status=none; cat /root/load >/dev/null; done'
-for dir in /var/tmp /var/lib/postgresql; do
+for dir in /var/tmp $(findmnt -no TARGET /var/lib/postgresql); do
 	load "while :; do dd if=/dev/urandom of=$dir/load bs=1M count=16 conv=fsync,notrunc status=none; done"
 done
 load 'for _ in $(seq $((25 * $(nproc)))); do setsid sh -c "while :; do :; done" & done; wait'`
