@@ -64,7 +64,11 @@ func TestOverload(t *testing.T) {
 	t.Logf("%d late heartbeats, %d disconnects of the mirror", strings.Count(journal, "Late heartbeat: Node serv"), strings.Count(journal, "peer( Secondary -> Unknown )"))
 	must(t, c.restore())
 	if s.hasWitness() {
-		for _, seconds := range []time.Duration{4, 7, 10, 13, 30} {
+		lengths := []time.Duration{4, 7, 10, 13, 30}
+		if s.isRented() {
+			lengths[0] = 6 // The shortest one is a second above deadtime.
+		}
+		for _, seconds := range lengths {
 			c.surviveOutage(seconds * time.Second)
 		}
 	}
