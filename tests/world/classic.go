@@ -75,12 +75,10 @@ func (w *World) acknowledged(s *service, durable bool) {
 	if o.alone.first == 0 || w.except("loneWritesUnheard", o.alone.heard == 0 || s.activeAt <= o.alone.heard && w.Now()-o.alone.heard < settleLimit) {
 		return
 	}
-	if w.except("clientsLeftUnseen", s.activeAt <= o.alone.heard && o.alone.last-o.alone.first < noticeTime/2) {
-		return
-	}
 	// A client that has come within a heartbeat or two of the repair counts for neither side.
 	margin := 2*w.c.Keepalive + noticeTime
-	if !w.except("bothHadClients", s.alone.first < o.alone.heard-w.c.Keepalive-noticeTime/2 || s.alone.first < o.alone.first+margin) {
+	if !w.except("bothHadClients", s.alone.first < o.alone.heard-w.c.Keepalive-noticeTime/2 || s.alone.first < o.alone.first+margin) &&
+		!w.except("clientsLeftUnseen", s.activeAt <= o.alone.heard && o.alone.last-o.alone.first < noticeTime/2) {
 		w.fail("X4", "%s serves group %d without what %s has acknowledged since %.3fs, although it has heard that at %.3fs: %s",
 			s.m, s.g, o.m, o.alone.first.Seconds(), o.alone.heard.Seconds(), w.status())
 	}
