@@ -55,3 +55,20 @@ func TestANodeThatReceivesOnlyFromTheWitnessLosesTheVote(t *testing.T) {
 	}
 	survive(t, "W", world.Progress{From: faultAt, Outage: 20 * time.Second}, faults...)
 }
+
+// The active node cannot pause yet, and the standby does not know which of its deadtimes has arrived.
+func TestAStandbyThatHasJustJoinedGetsTheVoteOfACutOffNode(t *testing.T) {
+	const stopped = 8 * time.Second
+	for setup, cuts := range map[string][]string{world.Rented: {"drop eth"}, "W-fast": {"cut eth", "cut serial", "cut replication"}} {
+		for after := stopped + time.Second/2; after <= stopped+6*time.Second; after += time.Second / 4 {
+			t.Run(fmt.Sprint(setup, " after ", after), func(t *testing.T) {
+				t.Parallel()
+				faults := []world.Fault{{At: faultAt, Do: "stop heartbeatd", On: standby, For: stopped}}
+				for _, cut := range cuts {
+					faults = append(faults, world.Fault{At: faultAt + after, Do: cut, On: active, For: time.Minute})
+				}
+				survive(t, setup, world.Progress{From: faultAt + after, Outage: 20 * time.Second}, faults...)
+			})
+		}
+	}
+}

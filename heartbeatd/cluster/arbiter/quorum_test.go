@@ -92,6 +92,8 @@ func TestVoteDecide(t *testing.T) {
 		{"without data", func(v *e) { v.Futile = true }, WatchWitness},
 		{"without clients", func(v *e) { v.CutOff, v.Now = true, inSeconds(3) }, AwaitTurn},
 		{"without clients, before it must stop", func(v *e) { v.CutOff, v.StopAt = true, inSeconds(1) }, RequestVote},
+		{"without clients, beside a standby that has just started", func(v *e) { v.CutOff, v.StopAt, v.PeerTurnEnd = true, inSeconds(1), inSeconds(2) }, AwaitTurn},
+		{"with clients, beside a standby that has just started", func(v *e) { v.PeerTurnEnd = inSeconds(2) }, RequestVote},
 		{"without clients, before it pauses", func(v *e) { v.CutOff, v.StopAt, v.Pauses = true, inSeconds(1), true }, AwaitTurn},
 		{"it receives nothing", func(v *e) { v.Deaf = true }, SeekWitness},
 		{"both are active", func(v *e) { v.Rivalry = RivalUntilStop }, RequestVote},

@@ -52,7 +52,7 @@ func (s Survivor) Decide() Decision[Risk] {
 	case s.Disk == Unusable:
 		return because(CertainLoss, "the local copy of RESOURCE is out of date or damaged")
 	case s.Overtaken:
-		return because(CertainLoss, "PEER has continued with RESOURCE alone")
+		return because(CertainLoss, "PEER has been allowed to continue with RESOURCE alone")
 	case s.Record == Reverted: // The disk may not have been reverted with the records.
 		return because(UnknownLoss, "this node went back in time, and its copy of RESOURCE may be as old as the snapshot")
 	case s.Disk == PeerBehind, s.Primary && s.Disk == PeerUnknown && s.Guarded:

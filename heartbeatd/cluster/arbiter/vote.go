@@ -32,6 +32,8 @@ type Candidate struct {
 	Blocked  bool // Writes are suspended because a live peer does not bar itself.
 
 	PeerLag time.Duration // This node has just started and has announced a longer deadtime, so the peer may notice the loss this much later.
+	// PeerTurnEnd is when a standby that has just started has had its turn. It waits for its own PeerLag.
+	PeerTurnEnd time.Time
 }
 
 // Vote is the evidence for the next request to the witness.
@@ -122,7 +124,7 @@ func (v Vote) turn() time.Time {
 	case v.Active && !v.CutOff:
 		return v.DeadAt
 	case v.Active:
-		return Yield(v.DeadAt.Add(v.PeerLag), v.Keepalive, v.StopAt, v.Pauses)
+		return later(Yield(v.DeadAt.Add(v.PeerLag), v.Keepalive, v.StopAt, v.Pauses), v.PeerTurnEnd)
 	case v.CutOff:
 		return later(after(6).Add(v.PeerLag), v.BackAt.Add(v.Deadtime))
 	}

@@ -213,7 +213,7 @@ func (f *facts) override(n cluster.NodeView) []Step {
 		steps[0] = Step{"The safe way is to run on " + n.Name, startCommand, n.Name}
 	}
 	if f.Maintenance {
-		steps = append(steps, Step{"Or let the cluster decide, and run on " + f.Node, "hb maint off", f.Node})
+		steps = append(steps, Step{"Or let the cluster decide, which may reset a node that is cut off. Run on each node that is up, beginning with " + f.Node, "hb maint off", f.Node})
 	}
 	risk := "Or continue without it, which loses no data"
 	if loss := n.Override.DataLoss; loss.Text != "" {

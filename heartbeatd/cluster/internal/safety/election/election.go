@@ -87,11 +87,21 @@ func (ev *Voter) LastCall() time.Time {
 	last := deadAt.Add(model.StartupMargin)
 	switch {
 	case ev.clientnet.LostWith(peer, ev.votes.Of(peer).Confirmed) || ev.storage.LacksData():
-		return model.Later(last, arbiter.Yield(last, ev.cfg.Keepalive, ev.votes.StopBegin(), ev.pauses()))
+		return model.Later(model.Later(last, ev.peerTurnEnd()), arbiter.Yield(last, ev.cfg.Keepalive, ev.votes.StopBegin(), ev.pauses()))
 	case ev.cfg.PauseWithoutQuorum && ev.storage.HasPrimary(): // A standby that has just started is declared dead late, and would otherwise ask first.
 		return model.Earlier(last, deadAt.Add(ev.cfg.Keepalive))
 	}
 	return last
+}
+
+// peerTurnEnd returns arbiter.Candidate.PeerTurnEnd. A node that is cut off waits for it even if it must begin to stop its
+// groups meanwhile, because no client would reach them if it won.
+func (ev *Voter) peerTurnEnd() time.Time {
+	v := ev.votes.Of(ev.roster.Other())
+	if !v.JoinedWithin(model.StartupTime + 2*ev.cfg.Keepalive) {
+		return time.Time{}
+	}
+	return v.LastContact.Add(ev.cfg.Deadtime + model.StartupMargin + 4*ev.cfg.Keepalive)
 }
 
 func (ev *Voter) pauses() bool {
@@ -113,7 +123,7 @@ func (ev *Voter) Peer() witnessclient.Peer {
 func (ev *Voter) Candidate() arbiter.Candidate {
 	c := arbiter.Candidate{
 		Active: ev.groups.RunsSomething(), CutOff: ev.roster.Other().Fencing.CutOff || ev.storage.LacksData(), Futile: ev.storage.CannotServe() != "", Maintenance: ev.life.InMaintenance(),
-		LastCall: ev.LastCall(), Blocked: ev.storage.ClaimUnanswered(), Pauses: ev.pauses(),
+		LastCall: ev.LastCall(), Blocked: ev.storage.ClaimUnanswered(), Pauses: ev.pauses(), PeerTurnEnd: ev.peerTurnEnd(),
 	}
 	if p := ev.roster.Other(); p.WasHeard() && !ev.votes.Of(p).Confirmed.After(ev.clock.Started.Add(model.StartupTime)) {
 		c.PeerLag = max(ev.cfg.Deadtime+model.StartupMargin-max(p.Deadtime, ev.cfg.Deadtime), 0)

@@ -127,6 +127,11 @@ func (vt *Tally) ExtendStopTime()                       { vt.Resumed = vt.clock.
 // mutual reports whether the peer's current incarnation has sent its quorum state and hears this node.
 func (v *Peer) mutual() bool { return v.Known && v.hearsUs }
 
+// JoinedWithin reports whether the peer's incarnation had been known for less than d at the last contact with it.
+func (v *Peer) JoinedWithin(d time.Duration) bool {
+	return !v.LastContact.IsZero() && !v.LastContact.Before(v.since) && v.LastContact.Sub(v.since) < d
+}
+
 // Delayed corrects the time of a status that has arrived after since, while the daemon was suspended. The daemon dates it to
 // the start of the suspension, so the wait for the peer could end before the peer's stop time.
 func (v *Peer) Delayed(since, now time.Time) {
