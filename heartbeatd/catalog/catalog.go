@@ -111,7 +111,7 @@ var rows = []row{
 	{names: "exportfs", data: "directory", noDrill: hostKernel},
 	{names: "nfs nfs-server nfs-kernel-server nfsserver", traits: ExportsNFS, noDrill: hostKernel},
 	{names: "nfs-* nfsnotify nfslock rpc-statd iSCSITarget iSCSILogicalUnit target rtslib-fb-targetctl scst nvmet*", noDrill: hostKernel},
-	{names: Compose, args: "project engine", subject: "project", noDrill: guests},
+	{names: Compose, args: "project engine", subject: "project"},
 	{names: VirtualMachine, traits: Guest, args: "directory", subject: "directory", needs: libvirtUnits, noDrill: guests},
 	{names: "VirtualDomain", subject: "config", noDrill: guests},
 	{names: "docker docker-compose* podman* containerd lxc lxd libvirtd libvirt-guests Xen xendomains systemd-nspawn", noDrill: guests},

@@ -128,3 +128,20 @@ func TestFilesOfAReturningNodeAreNotTakenForEqual(t *testing.T) {
 		h.run("wait 20s; runs a=node2")
 	}
 }
+
+func TestDifferingFilesStopOnlyTheGroupsThatUseThem(t *testing.T) {
+	h := newHarness(t).run("cluster node1 node2; groups mail=node1 db=node1")
+	for _, node := range []string{"node1", "node2"} {
+		h.machine(node).files.Groups[1].ForeignFiles = []string{"/etc/app/007"}
+	}
+	h.run("boot 30s").scanned("node1", nil)
+	for differing, want := range map[int]string{7: "1 0", 8: "1 1"} {
+		h.scanned("node2", func(m *manifest.Manifest) { m.Entries[7].Sum, m.Entries[differing].Sum = "other", "other" })
+		h.run("wait 30s")
+		for _, node := range []string{"node1", "node2"} {
+			if g := h.machine(node).daemon().View().Groups; fmt.Sprint(len(g[0].Unfit), len(g[1].Unfit)) != want {
+				t.Errorf("with file %d, %s finds the standby unfit for %v and %v", differing, node, g[0].Unfit, g[1].Unfit)
+			}
+		}
+	}
+}

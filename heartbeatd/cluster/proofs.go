@@ -31,8 +31,17 @@ type ProofView struct {
 	Ports  []uint16  `json:"ports,omitempty"`  // The proof reachable tests these TCP ports.
 	Tested time.Time `json:"tested,omitzero"`  // The proof failover rests on the standby drill that ended at this time.
 
+	Sockets []SocketView `json:"sockets,omitempty"` // This is set for the proof failover. A standby drill must find these too.
+
 	// VersionsAgeMS is set for the proof failover on a standby. So long ago, it compared its database versions with the active node's.
 	VersionsAgeMS *int64 `json:"versions_age_ms,omitempty"`
+}
+
+// SocketView is a port on which a group listens on the active node.
+type SocketView struct {
+	Port     uint16 `json:"port"`
+	Protocol string `json:"protocol"` // tcp or udp
+	Address  string `json:"address"`  // This is the widest kind that it has: loopback, specific or any.
 }
 
 // CheckedAt returns the time since which all monitors of group g have passed a check on this node.

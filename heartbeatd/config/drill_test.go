@@ -65,7 +65,7 @@ func FuzzDrill(f *testing.F) {
 
 func TestOnlyAGroupThatCanBeIsolatedHasAutomaticDrills(t *testing.T) {
 	for group, want := range map[string]bool{
-		"drbddisk::r0 10.0.0.1 app MailTo::root": true, "10.0.0.1": false, "LVM::vg app": false, "Compose::/srv nginx": false, "nfs-server": false,
+		"drbddisk::r0 10.0.0.1 app MailTo::root": true, "10.0.0.1": false, "LVM::vg app": false, "Compose::/srv nginx": true, "nfs-server": false,
 	} {
 		files := configtest.Files("bcast eth0\nnode a b\n", "auth 1\n1 crc\n", "a "+group+"\n")
 		files.Ext = config.File{Name: config.ExtName, Data: []byte("drill all auto=yes\n")}

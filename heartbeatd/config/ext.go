@@ -64,8 +64,9 @@ type Ext struct {
 	ManualFailover     bool          // no_quorum freeze with two nodes and no witness; Load then sets the policy in Quorum to ignore
 	FailoverLease      time.Duration // failover_lease; 0: the standby's right to take over never expires
 
-	Same    []Word // files and directories that must be equal on all nodes; they may contain wildcards
-	PerNode []Word // files and directories that are never compared or copied
+	Same    []Word    // files and directories that must be equal on all nodes; they may contain wildcards
+	FilesOf []FilesOf // These are the lines of same that name a resource.
+	PerNode []Word    // files and directories that are never compared or copied
 	Groups  []GroupLine
 	Stopped []Word // These groups must not run.
 
@@ -117,7 +118,7 @@ var ExtDirectives = []Directive{
 	// Shared compares only a part of these lines.
 	{Name: "announce", Whole: true, Own: true, Syntax: "ADDRESS route|dns|/PROGRAM ...", Doc: "make the traffic for an address follow its group through a route, a DNS record or a program"},
 	// Older releases refuse the next three, so they are not part of Shared: a rolling upgrade would show a difference.
-	{Name: "same", Whole: true, Own: true, Syntax: "PATH...", Doc: "warn when these files or directories differ between the nodes, and copy them with hb apply"},
+	{Name: "same", Whole: true, Own: true, Syntax: "[for=RESOURCE] PATH...", Doc: "warn when these files or directories differ between the nodes, and copy them with hb apply"},
 	{Name: "per_node", Whole: true, Own: true, Syntax: "PATH...", Doc: "never compare or copy these files or directories"},
 	{Name: "group", Whole: true, Own: true, Syntax: "NAME KEY", Doc: "give a name to the group whose first resource is KEY"},
 }

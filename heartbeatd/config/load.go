@@ -88,6 +88,7 @@ func Load(files Files, env Env) (*Config, Findings) {
 		if !fs.Refused() { // else the resources are not known
 			all = append(all, c.Resources.SetNames(c.Ext, c.HA.Nodes)...)
 			all = append(all, checkDrills(c.Ext, c.Resources)...)
+			all = append(all, checkFilesOf(c.Ext, c.Resources)...)
 			c.Monitors, fs = resolveMonitors(c.Ext, c.Resources, c.HA.Nodes)
 			all = append(all, fs...)
 			c.RunsEverywhere, fs = resolveResources("runs_everywhere", c.Ext.RunsEverywhere, c.Resources)

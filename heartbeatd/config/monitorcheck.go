@@ -230,6 +230,9 @@ func commandWord(arg string) string {
 func CheckText(c monitor.Check) string {
 	switch c.Kind {
 	case monitor.TCP:
+		if c.Expect != "" {
+			return "tcp:" + c.Target + " " + expectOption + commandWord(c.Expect)
+		}
 		return "tcp:" + c.Target
 	case monitor.PID:
 		return "pid:" + c.Target

@@ -157,7 +157,7 @@ func (v *resolver) fail(l *MonitorLine, text, remedy string) {
 // once refuses a line whose question is asked already.
 func (v *resolver) once(before []*MonitorLine, l *MonitorLine) bool {
 	for _, o := range before {
-		if o.Check.Kind == l.Check.Kind && o.Check.Target == l.Check.Target && slices.Equal(o.Check.Args, l.Check.Args) {
+		if o.Check.Kind == l.Check.Kind && o.Check.Target == l.Check.Target && o.Check.Expect == l.Check.Expect && slices.Equal(o.Check.Args, l.Check.Args) {
 			v.fail(l, fmt.Sprintf("%s already has the same check in line %d", l.Resource.Text, o.Pos.Line), "remove one of them")
 			return false
 		}

@@ -213,6 +213,9 @@ func (p *monitorParser) next(i int) int {
 	if isCheck(w.text) {
 		return p.check(w)
 	}
+	if strings.HasPrefix(strings.ToLower(w.text), expectOption) {
+		return p.expect(i)
+	}
 	name, value, n := p.pair(i)
 	low := strings.ToLower(name)
 	switch {

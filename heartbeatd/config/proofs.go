@@ -12,7 +12,7 @@ import (
 // This file is the directive proofs_exclude of haext.cf.
 
 func parseProofsExclude(e *Ext, _, rest token, at func(token) Pos) (args []string, fs Findings) {
-	const remedy = `write a port, a virtual IP, ADDRESS:PORT, [IPV6-ADDRESS]:PORT, an absolute path, bond:INTERFACE, tls:PORT, fsck:DIRECTORY, "route" or "failover"`
+	const remedy = `write a port, a virtual IP, ADDRESS:PORT, [IPV6-ADDRESS]:PORT, an absolute path, bond:INTERFACE, tls:PORT, fsck:DIRECTORY, "route", "owners" or "failover"`
 	var excluded []string
 	for _, w := range exclusionWords(rest) {
 		word, ok := canonicalExclusion(w.text)
@@ -93,7 +93,7 @@ func canonicalExclusion(word string) (string, bool) {
 		return "tls:" + strconv.FormatUint(port, 10), err == nil && port > 0
 	case "fsck":
 		return "fsck:" + path.Clean(value), path.IsAbs(value)
-	case "failover", "route":
+	case "failover", "route", "owners":
 		return keyword, !hasValue
 	}
 	return path.Clean(word), path.IsAbs(word)

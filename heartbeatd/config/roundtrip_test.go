@@ -166,6 +166,7 @@ func FuzzExt(f *testing.F) {
 	f.Add([]byte("arp_repeat 5m # x\nkeepalive 1\nlogformat\n"))
 	f.Add([]byte("same /etc/nginx/ \"/a b#\" /x/*.conf\nper_node /etc/nginx/local\ngroup web 192.0.2.10\n"))
 	f.Add([]byte("monitor all\nmonitor apache2 interval = 10s http://127.0.0.1/x?a=b fall 2\nmonitor x /bin/sh -c 'a \"b\" | c' \"d'e\" ''\n"))
+	f.Add([]byte("same for=postfix /etc/postfix\nsame for=app\nmonitor dovecot tcp:127.0.0.1:143 expect='* OK' fall=2\n"))
 	f.Fuzz(func(t *testing.T, data []byte) { sameExt(t, data) })
 }
 

@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/catalog/services"
 )
 
 // This file parses the directives same and per_node of haext.cf. Both take absolute paths, which may contain the
@@ -21,7 +23,74 @@ func hasPaths(directive string) bool {
 	return slices.Contains([]string{"same", "per_node", "proofs_exclude", SyncWrites}, strings.ToLower(directive))
 }
 
+// ForResource begins the word of a line "same" that says whose files these are.
+const ForResource = "for="
+
+// FilesOf is such a line. Without paths, it says that the resource has no files outside its mirror.
+type FilesOf struct {
+	Resource Word
+	Paths    []Word
+}
+
 func parseSame(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings) {
+	list := words(rest.text, " \t", rest.col)
+	if len(list) == 0 || !strings.HasPrefix(strings.ToLower(list[0].text), ForResource) {
+		return parseSamePaths(e, rest, at)
+	}
+	line, before := FilesOf{Resource: Word{list[0].text[len(ForResource):], at(list[0])}}, len(e.Same)
+	if line.Resource.Text == "" {
+		return nil, extFail(line.Resource.Pos, "same: the resource is missing after for=", "write it without a space, as in: same for=postfix /etc/postfix")
+	}
+	var args []string
+	var fs Findings
+	if len(list) > 1 {
+		if args, fs = parseSamePaths(e, token{text: rest.text[list[1].col-rest.col:], col: list[1].col}, at); args == nil {
+			return nil, fs
+		}
+	}
+	line.Paths = slices.Clone(e.Same[before:])
+	e.FilesOf = append(e.FilesOf, line)
+	return append([]string{ForResource + line.Resource.Text}, args...), fs
+}
+
+// checkFilesOf only warns, so that a resource can be taken out of haresources without a second edit.
+func checkFilesOf(e *Ext, h *Haresources) (fs Findings) {
+	for _, line := range e.FilesOf {
+		if len(h.named(line.Resource.Text)) == 0 {
+			fs = append(fs, Finding{Level: Warn, Stage: StageResources, Pos: line.Resource.Pos,
+				Text: fmt.Sprintf("same: %q is not a resource in haresources", line.Resource.Text), Remedy: resourceRemedy + ", or remove the line"})
+		}
+	}
+	return fs
+}
+
+// DeclaresFiles reports whether a line "same" names a resource of a group.
+func (c *Config) DeclaresFiles(group, resource int) bool {
+	return slices.ContainsFunc(c.Ext.FilesOf, func(line FilesOf) bool {
+		return slices.Contains(c.Resources.named(line.Resource.Text), place{group, resource})
+	})
+}
+
+// ForeignFiles returns the paths of same that belong only to other groups. A line without for= belongs to all.
+func (c *Config) ForeignFiles(group int) (patterns []string) {
+	var foreign []Word
+	for _, line := range c.Ext.FilesOf {
+		if places := c.Resources.named(line.Resource.Text); len(places) > 0 && !slices.ContainsFunc(places, func(p place) bool { return p.group == group }) {
+			foreign = append(foreign, line.Paths...)
+		}
+	}
+	for _, w := range foreign {
+		overlaps := func(own Word) bool {
+			return !slices.Contains(foreign, own) && (services.Within(w.Text, own.Text) || services.Within(own.Text, w.Text))
+		}
+		if !slices.ContainsFunc(c.Ext.Same, overlaps) {
+			patterns = append(patterns, w.Text)
+		}
+	}
+	return patterns
+}
+
+func parseSamePaths(e *Ext, rest token, at func(token) Pos) ([]string, Findings) {
 	paths, fs := parsePaths("same", rest, at)
 	for _, p := range paths {
 		inVolatile := func(dir string) bool { return p.Text == dir || strings.HasPrefix(p.Text, dir+"/") }
@@ -96,6 +165,14 @@ func pathArguments(paths []Word) (args []string) {
 
 // SameLine returns the line of haext.cf that lists these paths under same.
 func SameLine(paths ...string) string { return writeLine("same", paths, pathArgument) }
+
+// SameLineFor is SameLine for the files of one resource.
+func SameLineFor(resource string, paths ...string) string {
+	return writeLine("same "+ForResource+resource, paths, pathArgument)
+}
+
+// PerNodeLine returns the line of haext.cf that lists these paths under per_node.
+func PerNodeLine(paths ...string) string { return writeLine("per_node", paths, pathArgument) }
 
 func writeLine(directive string, values []string, quote func(string) string) string {
 	for _, v := range values {

@@ -71,3 +71,20 @@ func TestSameAndGroupMistakes(t *testing.T) {
 		}
 	}
 }
+
+func TestFilesBelongToTheGroupOfTheirResource(t *testing.T) {
+	const text = "same for=slapd /etc/ldap '/etc/a b' /etc/site/key\nsame for=mysql /etc/mysql\nsame FOR=serv-a/apache2\nsame /etc/site\nsame for=gone /etc/gone\n"
+	c, found := monitors(t, text, monitorHares)
+	if len(found) != 1 || found.Refused() || !strings.Contains(found[0].Text, `"gone" is not a resource`) || len(c.Ext.Same) != 6 {
+		t.Errorf("got the paths %v and the findings %q", c.Ext.Same, sentences(found))
+	}
+	for group, want := range [][]string{{"/etc/ldap", "/etc/a b"}, {"/etc/mysql"}} {
+		if got := c.ForeignFiles(group); !slices.Equal(got, want) {
+			t.Errorf("group %d does not use %q, want %q", group, got, want)
+		}
+	}
+	if !c.DeclaresFiles(0, 3) || c.DeclaresFiles(1, 1) {
+		t.Error("a line without paths must count for its resource, and for no other")
+	}
+	sameExt(t, []byte(text))
+}

@@ -82,7 +82,7 @@ func coreConfig(c *config.Config, o options, pid int) model.Config {
 
 func coreGroups(c *config.Config) (groups []model.Group) {
 	for i, l := range reload.Lines(c) {
-		g := model.Group{Home: l.Home, Key: l.Key(), Name: c.Resources.Groups[i].Name, Disabled: l.Disabled}
+		g := model.Group{Home: l.Home, Key: l.Key(), Name: c.Resources.Groups[i].Name, Disabled: l.Disabled, ForeignFiles: c.ForeignFiles(i)}
 		for _, r := range l.Resources {
 			g.Resources, g.IDs = append(g.Resources, r.Word), append(g.IDs, r.ID)
 		}

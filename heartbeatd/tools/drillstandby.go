@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/heartbeatd/node/sysenv"
+	"example.org/classicha.git/heartbeatd/service/audit"
 	"example.org/classicha.git/heartbeatd/service/drillstate"
 	"example.org/classicha.git/heartbeatd/status/proof"
 	standbydrill "example.org/classicha.git/heartbeatd/tools/drill"
@@ -91,6 +92,7 @@ func (s standbyDrill) perform(group int, previous drillstate.Result) (r drillsta
 	for _, p := range s.view.Groups[group].Proofs {
 		job.OwnerData = cmp.Or(job.OwnerData, p.Data)
 	}
+	job.OwnerSockets = drillstate.ActiveSockets(&s.view, group)
 	run := func() drillstate.Result {
 		return standbydrill.Run(s.ctx, job, func(ctx context.Context) string { return s.standbyObstacle(ctx, group) }, s.show)
 	}
@@ -98,6 +100,12 @@ func (s standbyDrill) perform(group int, previous drillstate.Result) (r drillsta
 		r = standbydrill.Confirm(run, standbydrill.ReadConditions)
 	} else {
 		r = run()
+	}
+	if r.Worked() {
+		r.Uncompared = s.clean(audit.System(s.view.Node, s.places.Conf, nil).Uncompared(s.conf, group))
+	}
+	if r.Uncompared != "" {
+		s.show("WARN  " + r.Uncompared + `, so the failover counts as untested; see "hb check"`)
 	}
 	if job.Quick {
 		return r.QuickAfter(previous)

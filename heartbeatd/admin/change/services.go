@@ -1,8 +1,10 @@
 package change
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"reflect"
 	"slices"
@@ -13,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/service/samefiles"
 	"example.org/classicha.git/heartbeatd/wire/manifest"
+	"example.org/classicha.git/internal/wording"
 )
 
 // This file copies the files of the services: resource scripts, units, and the paths under "same".
@@ -109,6 +112,23 @@ func (c *Change) addServices(peer string, p *host.Services) {
 	for _, item := range p.Skipped {
 		c.effects = append(c.effects, "Warning: "+item.Path+" "+item.Text+"; "+item.Remedy+".")
 	}
+}
+
+// Differences says how many files below a path of the services are copied to or removed on the peers, or returns "".
+func (c *Change) Differences(name string) string {
+	var parts []string
+	for _, peer := range slices.Sorted(maps.Keys(c.services)) {
+		below := slices.DeleteFunc(slices.Clone(c.services[peer].Differences), func(d manifest.Difference) bool {
+			return !services.Within(d.Path, name) || cmp.Or(d.Ours, d.Theirs).Kind == manifest.Dir
+		})
+		if len(below) > 0 {
+			parts = append(parts, wording.Count(len(below), "file differs", "files differ")+" on "+peer)
+		}
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return strings.Join(parts, ", ") + ", and will be copied"
 }
 
 // copyServices also lets the local systemd read the edited units. Otherwise only the peer would run the new version.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -26,7 +27,10 @@ import (
 const RunDir = "/run/hb"
 
 // local implements Local.
-type local struct{ machine }
+type local struct {
+	machine
+	discovered sync.Map // This has a services.Layout for each word.
+}
 
 func (l *local) Env() config.Env { return sysenv.Env(l.dir) }
 

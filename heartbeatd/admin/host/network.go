@@ -15,7 +15,7 @@ type network struct{ local *local }
 // Open returns the real network. dir is heartbeat's configuration directory on every node. If prompts is set, ssh and
 // sudo may ask for passwords.
 func Open(dir string, prompts bool) Network {
-	return network{&local{machine{name: strings.ToLower(sysenv.Env(dir).Hostname), dir: dir, shell: remote.Open(prompts)}}}
+	return network{&local{machine: machine{name: strings.ToLower(sysenv.Env(dir).Hostname), dir: dir, shell: remote.Open(prompts)}}}
 }
 
 func (n network) Local() Local { return n.local }

@@ -76,8 +76,16 @@ func locate(r config.Resource, o resource.Options) storage.Target {
 	return storage.NewTarget(r, script, unit)
 }
 
+// Layout remembers what a discovery has found, because that connects to the service and takes seconds.
 func (l *local) Layout(word string) services.Layout {
-	return audit.System(l.name, l.dir, nil).Layout(word)
+	if known, ok := l.discovered.Load(word); ok {
+		return known.(services.Layout)
+	}
+	layout := audit.System(l.name, l.dir, nil).Layout(word)
+	if services.Find(word) == nil {
+		l.discovered.Store(word, layout)
+	}
+	return layout
 }
 
 func (l *local) PausableGroups(ctx context.Context, conf *config.Config) []int {

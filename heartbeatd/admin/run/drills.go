@@ -24,6 +24,9 @@ func (d Drill) String() string {
 	text := "standby drill of " + d.Group.Label() + " on " + d.Node
 	switch d.Outcome {
 	case drillstate.Passed:
+		if d.Uncompared != "" {
+			return text + " has passed, but " + d.Uncompared
+		}
 		return text + " has passed"
 	case drillstate.Incomplete:
 		return text + " has passed, but " + d.Reason
@@ -71,7 +74,7 @@ func (d Drill) reported(v cluster.View) (waiting string, _ error) {
 	}
 	for _, g := range v.Groups {
 		if g.Key == d.Group.Key && (d.Outcome == drillstate.Failed && v.FailedDrill(g, d.Node) == "" ||
-			d.Outcome == drillstate.Passed && slices.ContainsFunc(g.Proofs, predicted)) {
+			d.Outcome == drillstate.Passed && d.Uncompared == "" && slices.ContainsFunc(g.Proofs, predicted)) {
 			return "the status does not show the drill yet", nil
 		}
 	}

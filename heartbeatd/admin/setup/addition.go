@@ -16,7 +16,9 @@ func (a *Answers) Addition(conf *config.Config) []File {
 		names = append(names, strings.ToLower(g.Name), g.Key)
 	}
 	for _, w := range conf.Ext.Same {
-		same = append(same, w.Text)
+		if !slices.ContainsFunc(conf.Ext.FilesOf, func(line config.FilesOf) bool { return slices.Contains(line.Paths, w) }) {
+			same = append(same, w.Text)
+		}
 	}
 	var ext text
 	a.nameGroups(&ext, names)

@@ -68,6 +68,9 @@ type Answers struct {
 
 	// Layout examines a service on the node that has the data. If it is nil, the stock configuration is assumed.
 	Layout func(word string) services.Layout
+	Corrections
+	// An existing cluster has these paths under same or per_node, and these virtual IPs.
+	Listed, OtherVIPs []string
 
 	Links  []string // interfaces on which the nodes can hear each other
 	Links6 []string // those of Links that have only IPv6
@@ -269,6 +272,9 @@ func (a *Answers) AddService(s string) error {
 	if strings.Contains(strings.SplitN(s, "::", 2)[0], "/") {
 		return fmt.Errorf("%q is a path, but a service is looked up by name in /etc/ha.d/resource.d, in /etc/init.d and among the systemd units; use %s", s, path.Base(s))
 	}
+	if why := a.layout(s).Refusal; why != "" {
+		return errors.New(why)
+	}
 	for _, service := range append(slices.Clone(a.layout(s).With), s) {
 		if !slices.Contains(a.Services, service) {
 			a.Services = append(a.Services, service)
@@ -287,7 +293,7 @@ func (a *Answers) layout(word string) services.Layout {
 // Unknowns returns a warning for each service whose data, configuration or health check is unknown.
 func (a *Answers) Unknowns() (list []string) {
 	for _, word := range a.Services {
-		gaps := a.layout(word).Gaps
+		gaps := a.correctedLayout(word).Gaps
 		gaps.Data, gaps.MoreData = gaps.Data && !a.namedDirs, gaps.MoreData && !a.namedDirs
 		gaps.Config = gaps.Config && !a.sets("same", "")
 		gaps.Check = gaps.Check && !slices.ContainsFunc(a.Lines, func(l Line) bool {
@@ -482,7 +488,7 @@ func (a *Answers) Check() error {
 			return fmt.Errorf("there are several fence devices, so %s must name the node that it fences; use --fence=%s=%s:PARAMETERS", d.Type, a.Nodes[0].Name, d.Type)
 		}
 	}
-	return nil
+	return a.checkCorrections()
 }
 
 func (n Node) drbdAddress() netip.Addr {

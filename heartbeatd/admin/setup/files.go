@@ -219,10 +219,8 @@ func (a *Answers) haext() string {
 // serviceLines writes the monitors of the services, and a same line for those of their paths that are not yet listed.
 func (a *Answers) serviceLines(t *text, listed []string) {
 	all := slices.Concat(a.Services, a.otherResources())
-	var same []string
 	for i, word := range all {
-		l := a.layout(word)
-		same = append(same, slices.DeleteFunc(slices.Clone(l.Config), func(p string) bool { return slices.Contains(same, p) || slices.Contains(listed, p) })...)
+		l := a.correctedLayout(word)
 		// A monitor line replaces "all" for its resource, so the status needs a line too.
 		if unique := slices.Index(all, word) == i && !slices.Contains(all[i+1:], word); l.Monitor != "" && unique && !a.sets("monitor", word) {
 			t.line("monitor %s", word)
@@ -232,9 +230,7 @@ func (a *Answers) serviceLines(t *text, listed []string) {
 	if n := slices.IndexFunc(a.Services, hasPorts); n >= 0 && a.Address == "" && !a.sets(config.AtNode, "") {
 		t.explained(config.AtNode+" "+a.Services[n], "there is no virtual IP, so clients use the address of the active node")
 	}
-	if len(same) > 0 {
-		t.explained(config.SameLine(same...), "warn if this differs between the nodes; hb apply copies it")
-	}
+	a.fileLines(t, listed)
 	if len(a.Local) > 0 {
 		t.explained(config.ExcludeLine(a.Local...), "this data stays on each node's own disk")
 	}

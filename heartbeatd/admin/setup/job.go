@@ -41,7 +41,7 @@ func (a *Answers) Job() *storage.Job {
 	}
 	j.Provided = slices.Clone(a.Local)
 	for _, word := range a.Services {
-		j.Provided = append(j.Provided, a.layout(word).Config...)
+		j.Provided = append(j.Provided, a.correctedLayout(word).Config...)
 		if dir := catalog.DescribeWord(word).FS.Dir; dir != "" {
 			j.Provided = append(j.Provided, dir)
 		}

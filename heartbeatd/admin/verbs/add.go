@@ -15,22 +15,27 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/admin/setup"
 	"example.org/classicha.git/heartbeatd/admin/storage"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
 )
 
 var addVerb = verb{
-	Name: "add", Operands: "SERVICE...", Summary: "add a service, its mirror and its virtual IP",
+	Name: "add", Operands: "[SERVICE...]", Summary: "add a service, its mirror and its virtual IP",
 	Details: `This verb makes a new group of the services, which start in the given order. Install them on all nodes first.
 A socket, timer or path unit that starts a service joins the group. The other groups keep running.
 
     hb add mariadb --disk=/dev/sdc --vip=192.0.2.20/24
 
+It finds the data, the files, the accounts and the ports of a service from its package, its unit and its processes, so the service should be running.
+The plan shows them, and DISK:DIR, --same, --per-node and --check correct them. See DISCOVERY in hb_service(8).
+A file that has the name or an address of this node needs --same or --per-node. A unit that each node needs, such as ssh or cron, is refused.
+Without a service, --name and --disk make a group that only mirrors a directory.
+
 With --disk, it creates a mirror with the next free resource name, device and TCP port (7789 for the second mirror).
-The directories default to those that the service's settings or StateDirectory= name, or in which it has files open for writing.
 With --size, the mirror is in a new file, which is /var/lib/drbd/SERVICE.img unless --disk names another.
-It refuses directories that omit such data, unless --unmirrored names it.
+It refuses directories that omit data which the service's settings or StateDirectory= name, or which it has open for writing, unless --unmirrored names it.
 It then stops the services, copies their data onto the mirror, verifies the copy, and starts the group.
 The original data stays below the mount point; see THE ORIGINAL DATA in hb_init(8).
 If no service listens on the virtual IP, the verb finishes its work and says what is left to do.
@@ -59,7 +64,7 @@ Repeat the command, or go back to the original data with "hb remove SERVICE".`,
 	Options: getopt.Table{
 		{Name: "disk", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"},
 		{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE"},
-		sizeOption, nameOption, fstypeOption, syncOption, asyncOption, localOption,
+		sizeOption, nameOption, fstypeOption, syncOption, asyncOption, localOption, sameOption, ownOption, checkOption,
 		{Name: "from", Value: "NODE", Help: "the node that has the data"},
 		{Name: "replication", Value: "NODE=IP", Help: "a node's address for the mirror\n(default: the first mirror's, or the only network)"},
 		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
@@ -80,6 +85,9 @@ type addition struct {
 	Secret   string
 	Local    []string `json:",omitempty"` // These are the values of --unmirrored.
 
+	Corrections setup.Corrections          `json:",omitzero"`
+	Found       map[string]services.Layout `json:",omitempty"` // A stopped service shows less.
+
 	Async     bool `json:",omitempty"`
 	Autostart bool `json:",omitempty"` // libvirt started the guest at boot.
 
@@ -97,13 +105,26 @@ func (a *addition) guest() string {
 }
 
 func (a *addition) has(service string) bool {
-	return a.Job != nil && slices.ContainsFunc(a.Job.Services, func(s storage.Service) bool {
+	return a.Job != nil && (service == a.service() || slices.ContainsFunc(a.Job.Services, func(s storage.Service) bool {
 		return s.Word == strings.TrimSuffix(service, ".service") || s.Word == guestWord(service)
-	})
+	}))
 }
 
 // service returns a word by which the operator can refer to the addition.
-func (a *addition) service() string { return a.Job.Services[len(a.Job.Services)-1].Word }
+func (a *addition) service() string {
+	if len(a.Job.Services) == 0 {
+		return a.Name
+	}
+	return a.Job.Services[len(a.Job.Services)-1].Word
+}
+
+// added returns the word by which the command line refers to the new group.
+func (c *call) added() string {
+	if len(c.Args) == 0 {
+		return c.value("name")
+	}
+	return c.Args[0]
+}
 
 func (a *addition) unfinished() error {
 	add, remove := a.commands()
@@ -114,6 +135,9 @@ func (a *addition) unfinished() error {
 func (a *addition) commands() (add, remove string) {
 	if name := guestName(a.service()); name != "" {
 		return "hb add vm " + name, "hb remove " + name
+	}
+	if len(a.Job.Services) == 0 {
+		return "hb add --name=" + a.Name, "hb remove " + a.Name
 	}
 	return "hb add " + redact.Word(a.service()), "hb remove " + redact.Word(a.service())
 }
@@ -152,6 +176,9 @@ func (c *call) guard(ctx context.Context, conf *config.Config, mirrors *drbd.Con
 }
 
 func (c *call) add(ctx context.Context) error {
+	if c.added() == "" {
+		return usageError("name a service, as in \"hb add postfix --size=10G\", or a group that only mirrors a directory, as in \"hb add --name=files --disk=/dev/sdc:/srv/files\"")
+	}
 	if c.has("size") && !c.has("disk") {
 		named := c.Args
 		if len(named) == 2 && named[0] == "vm" {
@@ -166,11 +193,11 @@ func (c *call) add(ctx context.Context) error {
 	switch err := cmp.Or(c.requireEveryNode(), err); {
 	case err != nil:
 		return err
-	case c.has("resume") && (!old.has(c.Args[0]) || old.Job.Nodes[0].Name != c.Local):
+	case c.has("resume") && (!old.has(c.added()) || old.Job.Nodes[0].Name != c.Local):
 		return c.endResume(ctx, "No addition is to be finished.", c.Here.DisarmResume)
 	case leaving.committed():
 		return leaving.unfinished()
-	case old.Job != nil && !old.has(c.Args[0]):
+	case old.Job != nil && !old.has(c.added()):
 		return old.unfinished()
 	}
 	source, err := c.dataSource(ctx, &old)
@@ -196,12 +223,15 @@ func (c *call) addHere(ctx context.Context, old *addition) error {
 	}
 	request := groupRequest{Nodes: c.Reached(), Services: c.Args, Disk: c.value("disk"), VIP: c.value("vip"), Replication: c.options["replication"],
 		Layout: c.Here.Layout, Size: c.value("size"), Name: c.value("name"), FSType: c.value("fstype"), Sync: c.has("sync"), Async: c.has("async"), Local: c.options["unmirrored"]}
+	if err := c.readCorrections(&request, conf); err != nil {
+		return err
+	}
 	g, err := request.existing(conf, mirrors)
 	if err != nil {
 		return err
 	}
 	if g != nil {
-		c.Printf("%s is already in group %s.", redact.Word(c.Args[0]), redact.Word(g.Label()))
+		c.Printf("%s is already in group %s.", redact.Word(c.added()), redact.Word(g.Label()))
 		if old.Job == nil {
 			if v, err := c.status(ctx); err == nil && !c.Preview {
 				if left := notListening(v, redact.Word(g.Key)); left != "" {
@@ -229,6 +259,29 @@ func (c *call) addHere(ctx context.Context, old *addition) error {
 	return c.concludeAddition(ctx, a.record.service(), a.carryOut(ctx))
 }
 
+// readCorrections completes a request with what the operator has decided about the files, now or in haext.cf.
+func (c *call) readCorrections(r *groupRequest, conf *config.Config) error {
+	for _, o := range []struct {
+		name string
+		take func(string) error
+	}{{"same", r.Corrections.AddSame}, {"per-node", r.Corrections.AddPerNode}, {"check", r.Corrections.SetCheck}} {
+		for _, value := range c.options[o.name] {
+			if err := o.take(value); err != nil {
+				return usageError("--%s: %v", o.name, err)
+			}
+		}
+	}
+	for _, w := range slices.Concat(conf.Ext.Same, conf.Ext.PerNode) {
+		r.Listed = append(r.Listed, w.Text)
+	}
+	for _, g := range conf.Resources.Groups {
+		for _, s := range g.Specs() {
+			r.OtherVIPs = append(r.OtherVIPs, s.VIP.IP.String())
+		}
+	}
+	return nil
+}
+
 // newAdding turns the request into a job.
 func (c *call) newAdding(ctx context.Context, request groupRequest, old *addition, conf *config.Config, mirrors *drbd.Config) (_ *adding, err error) {
 	var former *storage.Former
@@ -252,10 +305,10 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 	if err := c.nameDisks(ctx, answers); err != nil {
 		return nil, err
 	}
+	if answers.Peers, err = reachedPeers(ctx, c.Session); err != nil {
+		return nil, err
+	}
 	if answers.Disk != "" {
-		if answers.Peers, err = reachedPeers(ctx, c.Session); err != nil {
-			return nil, err
-		}
 		for _, node := range c.Reached() {
 			drbdd, err := c.On(node).Drbdd(ctx)
 			if err != nil {
@@ -274,8 +327,13 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 		}
 	}
 	record := &addition{Job: job, Progress: old.Progress, VIP: answers.Address, Name: answers.Name, Secret: answers.Secret, Local: answers.Local, Async: answers.Async,
-		Autostart: old.Autostart, Removals: old.Removals}
-	a := &adding{call: c, record: record, nodes: c.setupCluster(job), state: &storage.State{Job: job, Progress: old.Progress},
+		Autostart: old.Autostart, Removals: old.Removals, Corrections: answers.Corrections, Found: map[string]services.Layout{}}
+	for _, word := range answers.Services {
+		if services.Find(word) == nil {
+			record.Found[word] = answers.Layout(word)
+		}
+	}
+	a := &adding{call: c, answers: answers, record: record, nodes: c.setupCluster(job), state: &storage.State{Job: job, Progress: old.Progress},
 		texts: append(answers.Addition(conf), guestMonitor(record.service(), conf)...)}
 	if err := c.RequireHeartbeatd(ctx, c.Title, c.Nodes...); err != nil {
 		return nil, err
@@ -325,6 +383,9 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 	prepared, err := change.Prepare(ctx, a.Session, next, a.record.changeOptions())
 	if err != nil {
 		return err
+	}
+	for _, line := range a.answers.Found(prepared.Differences) {
+		a.Printf("%s", redact.Text(line))
 	}
 	change.Show(a.Session, current, next)
 	if a.Resumes { // No operator sees this plan.

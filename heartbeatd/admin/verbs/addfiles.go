@@ -31,6 +31,9 @@ type groupRequest struct {
 	Replication  []string
 	Local        []string
 	Layout       func(word string) services.Layout
+
+	Corrections       setup.Corrections
+	Listed, OtherVIPs []string // See setup.Answers.
 }
 
 // existing returns the group that already has all that is requested. It fails if a group has only a part of it.
@@ -43,6 +46,9 @@ func (r groupRequest) existing(conf *config.Config, mirrors *drbd.Config) (*conf
 				has := slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return r.Spec().ID == id })
 				found[has] = append(found[has], redact.Word(word))
 			}
+		}
+		if len(r.Services) == 0 && strings.EqualFold(g.Name, r.Name) {
+			found[true] = []string{"the name " + r.Name}
 		}
 		if disk != "" {
 			has := slices.ContainsFunc(storage.JobsOf(conf, mirrors, g, []storage.Node{{Name: r.Nodes[0]}}), func(j *storage.Job) bool {
@@ -66,7 +72,7 @@ func (r groupRequest) existing(conf *config.Config, mirrors *drbd.Config) (*conf
 func (r groupRequest) answers(mirrors *drbd.Config, old *addition) (*setup.Answers, error) {
 	secret := make([]byte, 20)
 	_, _ = rand.Read(secret)
-	a := &setup.Answers{Layout: r.Layout, Slot: storage.FreeSlot(mirrors), Secret: cmp.Or(old.Secret, hex.EncodeToString(secret)), Encrypt: true}
+	a := &setup.Answers{Slot: storage.FreeSlot(mirrors), Secret: cmp.Or(old.Secret, hex.EncodeToString(secret)), Encrypt: true}
 	for _, node := range r.Nodes {
 		a.Nodes = append(a.Nodes, setup.Node{Name: node})
 	}
@@ -76,6 +82,10 @@ func (r groupRequest) answers(mirrors *drbd.Config, old *addition) (*setup.Answe
 	}
 	if old.Job != nil {
 		a.Slot, r = old.Job.Slot, r.continuing(old)
+	}
+	a.Layout, a.Corrections, a.Listed, a.OtherVIPs = r.Layout, r.Corrections, r.Listed, r.OtherVIPs
+	if len(r.Services) == 0 && r.Disk == "" {
+		return nil, usageError("a group without a service needs a directory to mirror; add --disk=DISK:DIR, or name a service")
 	}
 	if len(r.Replication) == 0 {
 		r.Replication = firstMirrorAddresses(mirrors, r.Nodes)
@@ -103,6 +113,16 @@ func (r groupRequest) continuing(old *addition) groupRequest {
 	r.Services, r.VIP = append(words, r.Services...), cmp.Or(r.VIP, old.VIP)
 	r.Name, r.FSType, r.Sync = cmp.Or(r.Name, old.Name), cmp.Or(r.FSType, old.Job.FSType), r.Sync || old.Job.Sync
 	r.Async = r.Async || old.Async
+	r.Corrections = setup.Corrections{Same: slices.Concat(old.Corrections.Same, r.Corrections.Same), PerNode: slices.Concat(old.Corrections.PerNode, r.Corrections.PerNode),
+		Check: cmp.Or(r.Corrections.Check, old.Corrections.Check)}
+	examine := r.Layout
+	r.Layout = func(word string) services.Layout {
+		l := examine(word)
+		if first, found := old.Found[word]; found && l.Monitor == "" {
+			l.Config, l.Monitor, l.Greeting, l.Gaps.Check = first.Config, first.Monitor, first.Greeting, first.Monitor == ""
+		}
+		return l
+	}
 	if len(r.Local) == 0 {
 		r.Local = old.Local
 	}

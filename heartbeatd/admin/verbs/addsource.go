@@ -25,6 +25,8 @@ func (c *call) dataSource(ctx context.Context, old *addition) (string, error) {
 		return old.Job.Nodes[0].Name, nil
 	case from != "":
 		return from, nil
+	case len(c.Args) == 0:
+		return c.Local, nil
 	}
 	if _, _, err := c.group(ctx); err == nil { // The cluster already has the service.
 		return c.Local, nil
@@ -71,13 +73,15 @@ func doubtSource(s *storage.State) error {
 // addOn lets a peer run the verb. It runs to its end there even if this process is killed.
 func (c *call) addOn(ctx context.Context, node string) error {
 	words := []string{"add", "--from=" + node}
-	for _, name := range []string{"disk", "size", "vip", "replication", "overwrite", "name", "fstype", "unmirrored"} {
+	for _, name := range []string{"disk", "size", "vip", "replication", "overwrite", "name", "fstype", "unmirrored", "same", "per-node", "check"} {
 		for _, value := range c.options[name] {
 			words = append(words, "--"+name+"="+value)
 		}
 	}
-	if c.has("sync") {
-		words = append(words, "--sync")
+	for _, name := range []string{"sync", "async"} {
+		if c.has(name) {
+			words = append(words, "--"+name)
+		}
 	}
 	relay := func(ctx context.Context, mode string) error {
 		return c.relay(ctx, node, slices.Concat(words, []string{mode, "--"}, c.Args))

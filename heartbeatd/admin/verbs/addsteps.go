@@ -30,13 +30,14 @@ import (
 // adding is one run of hb add on the node that has the data.
 type adding struct {
 	*call
-	record *addition
-	nodes  *provision.Cluster
-	state  *storage.State
-	guest  *guestAddition // It is nil for any other service.
-	texts  []setup.File   // These are appended to the files.
-	first  []run.Step     // These steps prepare the cluster while the service still runs.
-	begun  bool
+	answers *setup.Answers
+	record  *addition
+	nodes   *provision.Cluster
+	state   *storage.State
+	guest   *guestAddition // It is nil for any other service.
+	texts   []setup.File   // These are appended to the files.
+	first   []run.Step     // These steps prepare the cluster while the service still runs.
+	begun   bool
 }
 
 func (a *addition) changeOptions() change.Options {

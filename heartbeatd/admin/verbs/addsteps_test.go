@@ -107,6 +107,21 @@ func TestAdd(t *testing.T) {
 	}
 }
 
+func TestAddAGroupWithoutAService(t *testing.T) {
+	const dir, line = "/srv/sftp", "add --name=drop --disk=/dev/sdd:/srv/sftp -y"
+	scenario{node: "a", line: line, state: addCase{}.scenario().state,
+		world: func(t *testing.T) *hosttest.World {
+			w := withSpareDisk(t)
+			w.Nodes["a"].Dirs[dir] = &hosttest.Data{}
+			return w
+		},
+		check: func(t *testing.T, w *hosttest.World) {
+			if hb(t, w, "a", "move drop b -y"); w.Nodes["b"].Mounts[dir] == "" {
+				t.Fatalf("b has not mounted the directory:\n%s", w.State())
+			}
+		}}.explore(t)
+}
+
 type stoppedMachine struct{}
 
 func (stoppedMachine) VerbRuns(string) bool { return false }
@@ -204,6 +219,9 @@ func TestAddRefusesBeforeItActs(t *testing.T) {
 	}{
 		{withNotes, func(_, b *hosttest.Node) { delete(b.Files, "/opt/notes") }, addNotes, "b: notes cannot start, because the program /opt/notes"},
 		{withNotes, func(_, b *hosttest.Node) { b.Installed = host.Software{Program: host.Heartbeat, Version: "3.0.6"} }, "add nginx --disk=/dev/sdd -y", "Heartbeat 3.0.6"},
+		{withNotes, func(_, _ *hosttest.Node) {}, "add ssh --disk=/dev/sdd:/srv/sftp -y", "accepts the logins of hb"},
+		{withNotes, func(_, _ *hosttest.Node) {}, "add --disk=/dev/sdd:/srv/sftp -y", "name a service"},
+		{withNotes, func(_, _ *hosttest.Node) {}, "add --name=drop -y", "needs a directory to mirror"},
 		{withNotes, func(_, _ *hosttest.Node) {}, "add other --disk=/dev/sdd -y", "the data directories of other are unknown"},
 		{withNotesOnAVolume, func(_, b *hosttest.Node) { b.Disks["/dev/sde"] = &hosttest.Disk{Size: 1 << 30} }, "add notes --disk=/dev/sde -y", "no room for the DRBD metadata"},
 		{withoutWeb, func(_, _ *hosttest.Node) {}, "add web -y", "add --disk=/dev/sdc:/srv/web"},

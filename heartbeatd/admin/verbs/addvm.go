@@ -32,7 +32,7 @@ func guestName(word string) string {
 // readGuestOperands replaces the operands "vm NAME" by the resource.
 func (c *call) readGuestOperands() error {
 	switch {
-	case c.Args[0] != "vm" || len(c.Args) == 1 && (!c.has("disk") || strings.Contains(c.value("disk"), ":/")): // A service may be called vm.
+	case len(c.Args) == 0 || c.Args[0] != "vm" || len(c.Args) == 1 && (!c.has("disk") || strings.Contains(c.value("disk"), ":/")): // A service may be called vm.
 		return nil
 	case len(c.Args) != 2:
 		return usageError(`name one guest, as in "hb add vm web --disk=/dev/sdc"; for a service that is called vm, write vm.service`)

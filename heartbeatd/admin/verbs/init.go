@@ -29,6 +29,9 @@ var (
 	asyncOption  = getopt.Row{Name: "async", Help: "accept that a crash loses unsynced writes"}
 	sizeOption   = getopt.Row{Name: "size", Value: "SIZE", Help: "keep the mirror in a new file of SIZE, such as 10G"}
 	localOption  = getopt.Row{Name: "unmirrored", Value: "DIR", Help: "accept that the data in DIR does not fail over"}
+	sameOption   = getopt.Row{Name: "same", Value: "PATH", Help: "also copy and compare PATH, even if it names this node"}
+	ownOption    = getopt.Row{Name: "per-node", Value: "PATH", Help: "neither copy nor compare PATH"}
+	checkOption  = getopt.Row{Name: "check", Value: "CHECK", Help: "the health check of the last service, or none"}
 )
 
 // answerOptions describe the cluster. They are taken in this order, because each may refer to those before it.
@@ -40,6 +43,9 @@ var answerOptions = []struct {
 	{getopt.Row{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE, or none"}, (*setup.Answers).SetAddress},
 	{getopt.Row{Name: "service", Value: "NAME", Help: "a systemd unit or resource script; repeat in start order"}, (*setup.Answers).AddService},
 	{localOption, (*setup.Answers).AddLocal},
+	{sameOption, (*setup.Answers).AddSame},
+	{ownOption, (*setup.Answers).AddPerNode},
+	{checkOption, (*setup.Answers).SetCheck},
 	{getopt.Row{Name: "drbd", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"}, (*setup.Answers).SetDisk},
 	{sizeOption, (*setup.Answers).SetSize},
 	{nameOption, (*setup.Answers).SetName},

@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/setup"
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/redact"
 )
 
 // This file chooses the defaults of hb init from what this machine has.
@@ -222,6 +223,9 @@ func (i *initializing) warnOfGaps(a *setup.Answers) {
 	}
 	if text := a.OneNetwork(); text != "" && (i.apply || i.offers()) {
 		i.Printf("Note: %s", text)
+	}
+	for _, line := range a.Found(func(string) string { return "" }) {
+		i.Printf("%s", redact.Text(line))
 	}
 	for _, text := range a.Unknowns() {
 		i.Printf("Warning: %s", text)

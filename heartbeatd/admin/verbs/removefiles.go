@@ -36,6 +36,11 @@ func withoutGroup(set files.Set, env files.Env, conf *config.Config, group int, 
 				return nil
 			}
 		case "same", "runs_everywhere", config.AtNode:
+			if resource, named := strings.CutPrefix(words[1], config.ForResource); named && goes(resource) {
+				return nil
+			} else if named {
+				break
+			}
 			if words = slices.DeleteFunc(words, func(w string) bool { return goes(strings.TrimSuffix(w, "/")) }); len(words) == 1 {
 				return nil
 			}

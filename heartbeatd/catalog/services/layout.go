@@ -23,6 +23,12 @@ type Layout struct {
 	Unknown string   `json:"unknown"` // sentences about what is not known, if anything
 	Gaps    Gaps     `json:"-"`       // Unknown explains these.
 
+	Accounts []string   `json:"accounts,omitempty"` // These are the users of its processes, except root.
+	Ports    []string   `json:"ports,omitempty"`    // It listens on these now, as in 25/tcp.
+	Personal []Personal `json:"personal,omitempty"` // The operator must say whether these files of Config can be copied.
+	Refusal  string     `json:"refusal,omitempty"`  // This says why it cannot be in a group.
+	Greeting string     `json:"greeting,omitempty"` // This describes a Monitor that expects a greeting, which 0.6.0 does not know.
+
 	Needs []Need `json:"-"` // Its configuration names these files and directories.
 
 	// Prepare is a repeatable script that must run before the service is stopped and copied to a mirror.
@@ -31,12 +37,18 @@ type Layout struct {
 	PrepareText string `json:"prepare_text"`
 }
 
+// Personal is a file that has the name or an address of the node on which it was found.
+type Personal struct {
+	File string `json:"file"`
+	Word string `json:"word"`
+}
+
 // StockLayout returns the layout of a resource as Debian packages it.
 func StockLayout(resource string) Layout {
 	s := Find(resource)
 	if s == nil {
 		gaps := Gaps{Data: !IsTrigger(resource), Config: !IsTrigger(resource), Check: !IsTrigger(resource)}
-		return Layout{Unknown: gaps.Explain(resource), Gaps: gaps}
+		return Layout{Unknown: gaps.Explain(resource), Gaps: gaps, Refusal: NodeNeeds(resource)}
 	}
 	return Layout{Data: slices.Clone(s.Data), Config: slices.Clone(s.Config), Monitor: s.MonitorOf(resource)}
 }
@@ -70,7 +82,7 @@ func (g Gaps) Explain(resource string) string {
 		sentences = append(sentences, "The data directories of "+resource+" were taken from its open files: if it has others, name all of them after the disk, as in DISK:DIR,DIR.")
 	}
 	if g.Config {
-		sentences = append(sentences, "The configuration files of "+resource+` are unknown, so they are neither copied nor compared: add "same PATH..." to haext.cf.`)
+		sentences = append(sentences, "The files of "+resource+` are unknown, so its failover counts as untested: name them with --same=PATH, or add "same for=`+resource+` PATH..." to haext.cf.`)
 	}
 	if g.Check {
 		sentences = append(sentences, "No health check is known for "+resource+`, so it counts as healthy while it hangs: add "monitor `+resource+` CHECK" to haext.cf.`)

@@ -63,6 +63,8 @@ type Group struct {
 	IDs       []string
 	Announced []string // These are the subjects of its announce lines.
 
+	ForeignFiles []string // Only other groups use the compared files that these patterns cover.
+
 	Prefer []string // With three or more nodes, these come next after the preferred node.
 	Only   bool     // Only Home and the nodes in Prefer may run the group.
 }

@@ -17,6 +17,7 @@ type Check struct {
 	Kind   Kind
 	Target string
 	Args   []string // of a Program
+	Expect string   // With TCP, the server's greeting must begin with this text.
 }
 
 // Codes is the convention that the exit codes of a check program follow.

@@ -53,7 +53,7 @@ var proofs = []Row{
 	{
 		Kind: "port_blocked_on_standby", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "clients-cannot-connect",
 		Next: []Step{{Text: "Open the port in the firewall of the standby. To wait for the next test", Command: "hb status --wait"},
-			{Text: `If that firewall admits the port only at the virtual IP, list the standby's address under proofs_exclude in haext.cf`}},
+			{Text: `If that firewall must not admit the port at the standby's own address, list that address under proofs_exclude in haext.cf`}},
 		Manual: "The firewall of the standby blocks a port that the firewall of the active node admits.",
 	},
 	{
@@ -65,6 +65,12 @@ var proofs = []Row{
 		Kind: "status_port_closed", Severity: Warning, Traits: Advisory, Runbook: "clients-cannot-connect",
 		Next:   []Step{{Text: "Stop the program that has the port, or correct the metrics line in haext.cf. To find the program, run on {node}", Command: "ss -ltnp", On: "{node}"}},
 		Manual: `A node with \fBreachable_at_node\fR cannot listen on the port of its \fBmetrics\fR line, so a load balancer would not send it any clients.`,
+	},
+	{
+		Kind: "balancer_silent", Severity: Warning, Rank: 25, Traits: OwnWords | Advisory | Unreached, Runbook: "clients-cannot-connect",
+		Next: []Step{{Text: "Check the load balancer, and the network and the firewall of {subject}"},
+			{Text: "If that host is not meant to check the node any more, run on {subject}", Command: "hb reload", On: "{subject}"}},
+		Manual: `The regular requests for \fB/active\fR at a node with \fBreachable_at_node\fR have ceased, so the load balancer probably sends it no clients.`,
 	},
 	{
 		Kind: "default_route_missing", Severity: Warning, Traits: OwnWords | Advisory | Unreached, Runbook: "clients-cannot-connect",
@@ -91,6 +97,14 @@ A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic f
 Or the active node runs PostgreSQL beside the unused data of a later major version.`,
 	},
 	{
+		Kind: "data_owner_missing", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "the-standby-is-not-ready",
+		Causes: []Effect{effect(SameSubject, "drill_failed")},
+		Next: []Step{{Text: "Give each account the same ID on both nodes. To see the names and the commands, run", Command: "hb check --peer=all"},
+			{Text: `If no service depends on the names, add "proofs_exclude owners" to haext.cf instead`}},
+		Manual: `A user or group that owns data on a mirror does not exist on the standby, or has another ID there.
+A switchover needs \fB\-\-force\fR; an automatic failover still happens.`,
+	},
+	{
 		Kind: "collation_outdated", Severity: Warning, Traits: Advisory | Shared, Runbook: "database-versions-differ",
 		Next: []Step{{Text: "First run REINDEX DATABASE in each of them, on {node}", Command: "runuser -u postgres -- reindexdb --all", On: "{node}"},
 			{Text: "Only then run ALTER DATABASE ... REFRESH COLLATION VERSION in each, as the runbook shows"}},
@@ -112,7 +126,7 @@ A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic f
 	{
 		Kind: "data_maybe_not_mirrored", Severity: Warning, Traits: Advisory, Runbook: "data-is-not-mirrored",
 		Next:   mirrorData,
-		Manual: "A service has written nothing to its mirror, but has had a file on a local disk open for writing for 15 s.",
+		Manual: "A service has written nothing to its mirror, but has had a file on a local disk open for writing for 15 s.\nOr a running unit has written and closed a file there that is no log, cache or temporary file.",
 	},
 	{
 		Kind: "written_below_mount", Severity: Warning, Traits: Advisory | Foresight, Runbook: "a-job-missed-the-mirror",

@@ -75,12 +75,7 @@ func readProcesses() (all processes) {
 			continue
 		}
 		p.pid = pid
-		for line := range strings.Lines(p.read("cgroup")) {
-			if fields := strings.SplitN(strings.TrimSpace(line), ":", 3); len(fields) == 3 && (fields[1] == "" || fields[1] == "name=systemd") {
-				p.cgroups = append(p.cgroups, fields[2])
-			}
-		}
-		all = append(all, p)
+		all = append(all, p.withCgroups())
 	}
 	return all
 }
@@ -96,11 +91,7 @@ func (all processes) where(match func(process) bool) (pids []int) {
 
 // of returns the processes of a service, and no others: a file of another service would cause a false warning.
 func (all processes) of(ctx context.Context, s Service) []process {
-	pids := all.where(func(p process) bool {
-		return slices.ContainsFunc(p.cgroups, func(own string) bool {
-			return slices.ContainsFunc(s.Cgroups, func(unit string) bool { return len(unit) > 1 && strings.HasPrefix(own+"/", unit+"/") })
-		})
-	})
+	pids := all.where(func(p process) bool { return p.isIn(s.Cgroups) })
 	ids := containerIDs(ctx, s, pids)
 	pids = append(pids, all.where(func(p process) bool {
 		return slices.ContainsFunc(ids, func(id string) bool { return strings.Contains(strings.Join(p.cgroups, " "), id) })

@@ -30,6 +30,7 @@ type Service struct {
 
 	StateDirs []string // These are the absolute paths of StateDirectory= of its units.
 	Known     []File   // These were certain before. They still count after a close, until the service starts again.
+	Closed    []string // A CloseWatch has reported these files.
 }
 
 // Query names the services of one group.
@@ -45,6 +46,7 @@ type Usage struct {
 	Running  bool
 	OnMirror bool   // It has a file open for writing on storage that moves.
 	Local    []File // These are its data files on this node's own disks, the certain ones first.
+	Closed   []File // These are those of Service.Closed that seem to be data.
 
 	Databases []string // These data directories of PostgreSQL are on storage that moves. Linked takes them.
 }
@@ -128,6 +130,7 @@ func (o *observation) run(processes []process) {
 		}
 	}
 	o.usage.Local = abridge(o.usage.Local)
+	o.judgeClosed(began)
 }
 
 // addWorkingDir asks a database for its data directory: each of the known ones makes that its working directory.

@@ -8,6 +8,7 @@ package audit
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -39,6 +40,14 @@ type Host struct {
 	AskAsNobody func(program string, args ...string) (string, error)
 	// Observe is writes.Observe. It may be nil.
 	Observe func(writes.Query) []writes.Usage
+	// Package returns the package that has installed a file, or the zero value. It may be nil.
+	Package func(file string) Package
+	// Inspect looks at the processes of a service. It may be nil.
+	Inspect func(writes.Service) Running
+	// Greet returns the first line that a server of this host sends unasked, or "". It may be nil.
+	Greet func(netip.AddrPort) string
+	// Identity returns the names and the addresses of this node. It may be nil.
+	Identity func() []string
 	// Libvirt runs the commands that examine guests. Without it, they are not examined.
 	Libvirt *vm.Node
 	// HelperDir is the directory of hb_service, if that is not where the packages install it.

@@ -26,15 +26,15 @@ func (h *Host) Layout(word string) services.Layout {
 	case s.Spec().GuestDir() != "":
 		return services.Layout{Data: []string{s.Spec().GuestDir()}}
 	case !s.Spec().RunsProgram(), services.IsTrigger(word), s.stock != nil && s.stock.StatusIsEnough:
-		return services.Layout{}
+		return services.Layout{Refusal: l.Refusal}
 	case s.stock == nil || s.custom: // The status of a script or an agent is its own check.
-		gaps := services.Gaps{Data: s.Spec().DataParam == "", Config: len(l.Config) == 0, Check: !s.custom}
-		if !s.custom {
-			l.Data, gaps.Data = a.dataDirs(s)
-			gaps.MoreData = len(l.Data) > 0 && s.unit["StateDirectory"] == ""
-			gaps.Data = gaps.Data && !gaps.MoreData || len(l.Data) == 0
+		l.Monitor, l.With = "", a.triggers(s)
+		l.Gaps = services.Gaps{Data: s.Spec().DataParam == "", Config: len(l.Config) == 0, Check: !s.custom}
+		if s.unit != nil {
+			l.Data, _ = a.dataDirs(s)
+			a.discover(s).complete(&l)
 		}
-		l.Monitor, l.With, l.Gaps, l.Unknown = "", a.triggers(s), gaps, gaps.Explain(word)
+		l.Unknown = l.Gaps.Explain(word)
 		return l
 	}
 	l.Monitor, l.With = a.monitor(s), append(a.with(s), a.triggers(s)...)

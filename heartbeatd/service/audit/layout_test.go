@@ -105,7 +105,7 @@ func TestSafeguards(t *testing.T) {
 		{"mysql", complete, "/other", []string{"WARN mariadb.service has no mount guard"}},
 		{"mysql", "monitor all\n", "/srv", []string{"WARN hb_service check mysql", "WARN same /etc/mysql"}},
 		{"mysql", "", "/srv", []string{"INFO no health check", "INFO same /etc/mysql"}},
-		{"app", "monitor all\n", "", []string{"INFO all data of app", "WARN no health check is known", "INFO configuration files of app"}},
+		{"app", "monitor all\n", "", []string{"INFO all data of app", "WARN no health check is known", "INFO the files of app are unknown"}},
 		{"notes", "same /etc/notes\nmonitor notes /bin/check\n", "/srv", []string{"INFO all data of notes"}},
 		{"notes", "same /etc/notes\nmonitor notes /bin/check\n", "/other", []string{"INFO all data of notes", "WARN notes.service has no mount guard"}},
 	} {

@@ -15,17 +15,22 @@ func (a *audit) usage(s service) writes.Usage {
 	if a.Observe == nil || s.unit == nil || services.IsTrigger(s.Raw) {
 		return writes.Usage{}
 	}
-	w := writes.Service{Name: cmp.Or(s.Spec().StockUnit, s.Spec().Name), Cgroups: []string{s.unit["ControlGroup"]}, StateDirs: writes.StateDirs(s.unit["StateDirectory"])}
-	for _, part := range s.unit.list("ConsistsOf") {
-		w.Cgroups = append(w.Cgroups, a.loaded(part)["ControlGroup"])
-	}
-	q := writes.Query{Services: []writes.Service{w}, Exclude: a.excluded()}
+	q := writes.Query{Services: []writes.Service{a.writer(s)}, Exclude: a.excluded()}
 	for _, f := range a.filesystems {
 		if f.Spec().FS.OwnsDevice() && !a.foresees {
 			q.Mirrored = append(q.Mirrored, f.dir)
 		}
 	}
 	return a.Observe(q)[0]
+}
+
+// writer says how the processes of a unit are found.
+func (a *audit) writer(s service) writes.Service {
+	w := writes.Service{Name: cmp.Or(s.Spec().StockUnit, s.Spec().Name), Cgroups: []string{s.unit["ControlGroup"]}, StateDirs: writes.StateDirs(s.unit["StateDirectory"])}
+	for _, part := range s.unit.list("ConsistsOf") {
+		w.Cgroups = append(w.Cgroups, a.loaded(part)["ControlGroup"])
+	}
+	return w
 }
 
 // excluded returns the words of proofs_exclude. The operator has said that data in those directories need not fail over.

@@ -35,12 +35,12 @@ func (a *audit) checkSafeguards(s service) {
 		return
 	}
 	level := a.gapLevel(s)
-	if !a.hasCheck(s) {
+	if !a.hasCheck(s) && !a.checkOnlyConnects(s) {
 		name := a.conf.Resources.NameOf(s.group, s.index)
 		a.add(level, s.Pos, fmt.Sprintf(`add "monitor %s" and "monitor %[1]s %s" to haext.cf`, name, cmp.Or(a.monitor(s), "CHECK")),
 			"%s has no health check that connects to it, so it counts as healthy while it hangs", s.Raw)
 	}
-	paths := slices.DeleteFunc(a.configPaths(s), func(p string) bool { return a.isListed(p) || a.resolve(p).on != nil })
+	paths, _ := a.uncompared(s)
 	if missing := strings.Join(paths, " "); missing != "" {
 		a.add(level, s.Pos, addLine(config.SameLine(paths...)), "the configuration of %s on %s is neither copied to the other nodes nor compared: %s", s.Raw, a.Name, missing)
 	}
@@ -58,27 +58,70 @@ func (a *audit) checkUnknown(s service) {
 	if !strings.HasSuffix(systemd.UnitName(s.Script, s.Args), ".service") || !slices.ContainsFunc(a.filesystems, func(f *filesystem) bool { return f.group == s.group }) {
 		return
 	}
-	if !a.hasCheck(s) {
-		a.add(a.gapLevel(s), s.Pos, `add "monitor `+a.conf.Resources.NameOf(s.group, s.index)+` CHECK" to haext.cf; see MONITORS in haext.cf(5)`,
+	name := a.conf.Resources.NameOf(s.group, s.index)
+	if !a.hasCheck(s) && !a.checkOnlyConnects(s) {
+		a.add(a.gapLevel(s), s.Pos, `add "monitor `+name+` CHECK" to haext.cf; see MONITORS in haext.cf(5)`,
 			"no health check is known for %s, so it counts as healthy while it hangs", s.Raw)
 	}
-	var known []string
-	for _, other := range a.services() {
-		if other.stock != nil {
-			known = slices.Concat(known, other.stock.Config, other.stock.MoreConfig)
+	switch paths, known := a.uncompared(s); {
+	case len(paths) > 0:
+		a.add(a.gapLevel(s), s.Pos, addLine(config.SameLineFor(name, paths...))+", and list a file that must differ under per_node",
+			"the files of %s on %s are neither copied to the other nodes nor compared: %s", s.Raw, a.Name, strings.Join(paths, " "))
+	case !known: // This is no warning, because the service may have no files, or keep them on the mirror.
+		a.add(config.Info, s.Pos, `add "same for=`+name+` PATH..." to haext.cf, without a path if all are on the mirror`, "the files of %s are unknown, so its failover counts as untested", s.Raw)
+	}
+}
+
+// uncompared returns the files of a service that can differ between the nodes unnoticed, and whether it has no others.
+func (a *audit) uncompared(s service) (paths []string, known bool) {
+	decided := func(p string) bool { return a.isListed(p) || a.resolve(p).on != nil }
+	declared := a.conf.DeclaresFiles(s.group, s.index)
+	switch {
+	case services.IsTrigger(s.Raw), s.stock != nil && s.stock.StatusIsEnough:
+		return nil, true
+	case s.stock != nil:
+		return slices.DeleteFunc(a.configPaths(s), decided), true
+	case s.unit == nil:
+		return nil, declared
+	}
+	d := a.discover(s)
+	return slices.DeleteFunc(slices.Clone(d.files), decided), declared || len(slices.DeleteFunc(d.unpackaged(), decided)) == 0
+}
+
+// Uncompared says why the nodes may run a group with different files although no difference is reported, or returns "".
+func (h *Host) Uncompared(c *config.Config, group int) string {
+	a := &audit{Host: h, conf: c, groups: c.Resources.Groups}
+	a.findFilesystems()
+	for _, s := range a.services() {
+		if s.group != group {
+			continue
+		}
+		if paths, known := a.uncompared(s); len(paths) > 0 {
+			return fmt.Sprintf("the files of %s are not compared: %s", s.name(), strings.Join(paths, " "))
+		} else if !known {
+			return "the files of " + s.name() + " are unknown"
 		}
 	}
-	// This is no warning, because the service may have no configuration, or keep it on the mirror.
-	if !slices.ContainsFunc(a.conf.Ext.Same, func(w config.Word) bool { return !slices.Contains(known, w.Text) }) {
-		a.add(config.Info, s.Pos, `add "same PATH..." to haext.cf, unless they are on the mirror`, "the configuration files of %s are unknown, so they are neither copied nor compared", s.Raw)
-	}
+	return ""
 }
 
 // hasCheck reports whether a monitor would notice that the service hangs. A PID or an open port does not show that.
 func (a *audit) hasCheck(s service) bool {
 	return slices.ContainsFunc(a.conf.Monitors, func(m config.Monitor) bool {
-		return m.Group == s.group && m.Resource == s.index && (m.Check.Kind == monitor.HTTP || m.Check.Kind == monitor.Program)
+		return m.Group == s.group && m.Resource == s.index && (m.Check.Kind == monitor.HTTP || m.Check.Kind == monitor.Program || m.Check.Expect != "")
 	})
+}
+
+// checkOnlyConnects reports a TCP check that expects no greeting, and returns whether there is one.
+func (a *audit) checkOnlyConnects(s service) bool {
+	i := slices.IndexFunc(a.conf.Monitors, func(m config.Monitor) bool {
+		return m.Group == s.group && m.Resource == s.index && m.Check.Kind == monitor.TCP
+	})
+	if i >= 0 {
+		a.add(a.gapLevel(s), a.conf.Monitors[i].Pos, "if the server speaks first, append its greeting, as in expect=220; otherwise use a URL or a program as the check",
+			"the check %s only connects, which succeeds even while %s hangs", config.CheckText(a.conf.Monitors[i].Check), s.Raw)
+	}
+	return i >= 0
 }
 
 // isListed reports whether the operator has decided about a path: same names it or a part of it, or per_node names it.

@@ -72,7 +72,7 @@ type Unit map[string]string
 // unitProperties are those that the audit reads.
 const unitProperties = "Id,LoadState,ActiveState,UnitFileState,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,ConsistsOf," +
 	"StateDirectory,DynamicUser,ControlGroup,Environment,EnvironmentFiles,ExecStart,What,Where,MainPID,FreezerState,FragmentPath,DropInPaths,Persistent," +
-	"SubState,TimersCalendar,TimersMonotonic"
+	"SubState,TimersCalendar,TimersMonotonic,SourcePath,User,WorkingDirectory,ConfigurationDirectory,ReadWritePaths"
 
 // loaded returns a unit, or nil if systemd does not run or cannot load the unit.
 func (a *audit) loaded(name string) Unit {

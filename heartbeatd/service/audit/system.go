@@ -23,6 +23,7 @@ import (
 func System(name, confDir string, mirrors func() config.Mirrors) *Host {
 	h := &Host{Name: name, ConfDir: confDir, InUse: confDir == config.HADir, Mirrors: mirrors, Attached: attached, Beneath: beneath, Ask: ask, Libvirt: new(vm.Local(name))}
 	h.AskAsNobody, h.Observe = askAsNobody, func(q writes.Query) []writes.Usage { return writes.Observe(context.Background(), q) }
+	h.Package, h.Inspect, h.Greet, h.Identity = packageOf, inspect, greet, identity
 	if self, err := os.Executable(); err == nil && strings.HasSuffix(path.Dir(self), "/libexec/heartbeat") {
 		h.HelperDir = path.Dir(self)
 	}

@@ -67,7 +67,9 @@ func (a *agent) provideImages(ctx context.Context, p *project) (map[string]strin
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(present)) {
-		if present[name] == "" {
+		if present[name] == "" && inDrill() {
+			return nil, fmt.Errorf("image %s is missing on this node, and is not saved; run %s on the active node", name, a.command("save"))
+		} else if present[name] == "" {
 			a.note("WARN: image %s is missing on this node, so this start needs a registry", name)
 		}
 	}

@@ -2,6 +2,8 @@ package drillstate
 
 import (
 	"cmp"
+	"fmt"
+	"hash/crc32"
 	"path"
 	"regexp"
 	"slices"
@@ -27,8 +29,9 @@ const (
 
 // Inputs are what the daemon knows besides the View.
 type Inputs struct {
-	// Stamps cover the host, the compared files, and the settings on the mirror. A stamp is 0 while it is unknown.
-	Stamps [3]uint32
+	// Stamps cover the host, the compared files, the settings on the mirror, and the ports of the active node. A stamp is 0
+	// while it is unknown.
+	Stamps [4]uint32
 	Busy   string // A package manager or a verb is running.
 }
 
@@ -92,7 +95,7 @@ func (t *Tracker) observeLinks(now time.Time, v *cluster.View) {
 	}
 }
 
-func (t *Tracker) observeChanges(now time.Time, stamps [3]uint32) {
+func (t *Tracker) observeChanges(now time.Time, stamps [4]uint32) {
 	for i, stamp := range stamps {
 		if stamp != 0 && t.stamps[i] != 0 && stamp != t.stamps[i] {
 			t.started = realStart{}
@@ -134,9 +137,9 @@ func (t *Tracker) observeRole(now time.Time, v *cluster.View, g cluster.GroupVie
 }
 
 // Refuted reports whether a real start has shown that the last drill's failure is no obstacle. A start checks no file system,
-// and works without the mirror's data too.
+// and works without the mirror's data and on other ports too.
 func (t *Tracker) Refuted() bool {
-	return t.started.refutes == t.last.failure() && t.last.Outcome == Failed && t.last.Fault != FileSystem && t.last.Fault != Data
+	return t.started.refutes == t.last.failure() && t.last.Outcome == Failed && !slices.Contains([]Fault{FileSystem, Data, Ports}, t.last.Fault)
 }
 
 // nextQuick is when a drill without a check of the file system is due, or zero. A failed drill is repeated, because not
@@ -170,8 +173,26 @@ func (t *Tracker) rested(now time.Time) bool {
 // tested returns the end of the last drill if that still describes this standby.
 func (t *Tracker) tested(now time.Time) time.Time {
 	outdated := t.Drill.Auto && !t.neededSince.IsZero() && now.Sub(t.neededSince) > untestedAfter
-	if t.standbySince.IsZero() || t.last.Outcome != Passed || outdated {
+	if t.standbySince.IsZero() || t.last.Outcome != Passed || t.last.Uncompared != "" || outdated {
 		return time.Time{}
 	}
 	return t.last.Ended
+}
+
+// ActiveSockets returns where the group with this index listens on the active node, as far as that is known.
+func ActiveSockets(v *cluster.View, group int) (list []cluster.SocketView) {
+	if group < len(v.Groups) {
+		for _, p := range v.Groups[group].Proofs {
+			list = append(list, p.Sockets...)
+		}
+	}
+	return list
+}
+
+// StampSockets is the stamp of ActiveSockets.
+func StampSockets(v *cluster.View, group int) uint32 {
+	if list := ActiveSockets(v, group); len(list) > 0 {
+		return crc32.ChecksumIEEE(fmt.Append(nil, list))
+	}
+	return 0
 }

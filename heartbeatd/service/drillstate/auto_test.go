@@ -23,7 +23,7 @@ type node struct {
 }
 
 func newNode(t *testing.T) *node {
-	n := &node{t: t, now: time.Unix(1e9, 0), in: Inputs{Stamps: [3]uint32{1, 1, 1}}, yields: Result{Outcome: Passed}}
+	n := &node{t: t, now: time.Unix(1e9, 0), in: Inputs{Stamps: [4]uint32{1, 1, 1, 1}}, yields: Result{Outcome: Passed}}
 	n.Drill = config.Drill{DrillLine: config.DrillLine{Auto: true, Every: 24 * time.Hour}}
 	n.view = cluster.View{Node: "b", Stable: true, Nodes: []cluster.NodeView{{Name: "a", Status: "active"}},
 		Groups:  []cluster.GroupView{{Key: "db", Owner: "a", State: "running", Check: model.CheckPassed}},
@@ -73,7 +73,7 @@ func TestDrillRunsWhenItIsNeeded(t *testing.T) {
 	n.want(time.Minute, "q")
 	for i := range n.in.Stamps {
 		n.in.Stamps[i] = 0
-		n.want(7*time.Hour, "")
+		n.want(21*time.Hour/time.Duration(len(n.in.Stamps)), "")
 		n.in.Stamps[i] = 2
 		n.want(time.Minute, "q")
 	}
@@ -182,5 +182,23 @@ func TestRealStartRefutesOnlyOneFailure(t *testing.T) {
 		if got := n.run(24 * time.Hour); !strings.HasSuffix(got, " drill_failed") {
 			t.Errorf("a new failure is hidden: %q", got)
 		}
+	}
+}
+
+func TestUnknownFilesAreNeverTested(t *testing.T) {
+	n := newNode(t)
+	n.yields.Uncompared = "the files of app are unknown"
+	n.want(time.Minute, "q")
+	if v, _ := n.View(n.now); !v.Tested.IsZero() || v.Reason != n.yields.Uncompared {
+		t.Errorf("the status shows %+v", v)
+	}
+}
+
+func TestARealStartOnOtherPortsRefutesNothing(t *testing.T) {
+	n := newNode(t)
+	n.yields = Result{Outcome: Failed, Fault: Ports, Reason: "nothing listens"}
+	n.want(time.Minute, "q drill_failed")
+	if n.runGroup(); n.Refuted() {
+		t.Error("the failure no longer counts")
 	}
 }

@@ -42,7 +42,8 @@ const (
 	Service    Fault = "service" // A start or a check has failed in time.
 	Timeout    Fault = "timeout"
 	FileSystem Fault = "fsck"
-	Data       Fault = "data" // A service has not used the mirror.
+	Data       Fault = "data"  // A service has not used the mirror.
+	Ports      Fault = "ports" // A service listens elsewhere than on the active node.
 )
 
 // Result is the end of one drill. The zero value means that there has been none.
@@ -52,6 +53,8 @@ type Result struct {
 	Ended   time.Time `json:"ended"`
 	TookMS  int64     `json:"took_ms"`
 	Fault   Fault     `json:"fault,omitempty"`
+	// Uncompared says why the standby may have started the group with other files than the active node has.
+	Uncompared string `json:"uncompared,omitempty"`
 	// FullFrom is set by a drill that has not checked the file systems. The schedule counts from then instead of Ended.
 	FullFrom time.Time `json:"full_from,omitzero"`
 }

@@ -64,7 +64,7 @@ type Tracker struct {
 	futile       int    // so many attempts in a row could not run
 
 	role        role
-	stamps      [3]uint32
+	stamps      [4]uint32
 	needed      time.Time // of the last change; a drill must begin after it
 	neededSince time.Time // of the first change that no drill has covered, or zero
 	spent       time.Time // each drill moves it ahead; see burst
@@ -161,7 +161,7 @@ func (t *Tracker) due(now time.Time) bool {
 
 // View returns the group's entry in the status. A group without a schedule and a result has none.
 func (t *Tracker) View(now time.Time) (cluster.DrillView, bool) {
-	reason := t.last.Reason
+	reason := cmp.Or(t.last.Reason, t.last.Uncompared)
 	if t.Refuted() {
 		reason += " (but a real start has worked, and nothing has changed since)"
 	} else if t.last.Outcome == "" {

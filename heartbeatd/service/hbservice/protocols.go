@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/catalog/services"
 )
 
 // protocol says how to check one row of package services.
@@ -125,12 +127,10 @@ func askMail(c io.ReadWriter) error {
 	if err != nil {
 		return err
 	}
-	for greeting, logout := range map[string]string{"* OK": "a LOGOUT", "* PREAUTH": "a LOGOUT", "+OK": "QUIT", "220": "QUIT", `"IMPLEMENTATION"`: "LOGOUT"} {
-		if strings.HasPrefix(line, greeting) {
-			_, _ = io.WriteString(c, logout+"\r\n")
-			_ = drain(c)
-			return nil
-		}
+	if g, known := services.FindGreeting(line); known && g.Goodbye != services.SSHGoodbye {
+		_, _ = io.WriteString(c, g.Goodbye+"\r\n")
+		_ = drain(c)
+		return nil
 	}
 	if strings.HasPrefix(line, "* BYE") && !strings.Contains(line, "Fatal error") && !strings.Contains(line, "Auth process") {
 		return warningError(fmt.Sprintf("refuses clients: %.100q", strings.TrimSpace(line)))

@@ -61,11 +61,14 @@ func allCiphers() (ids []uint16) {
 	return ids
 }
 
-// connect opens a connection and closes it.
+// connect opens a connection, reads the greeting if one is expected, and closes it.
 func (p *Prober) connect(ctx context.Context, q Question) Result {
 	c, err := p.dial(ctx, q, q.Check.Target)
 	if err != nil {
 		return unreached(q.Check.Target, err)
+	}
+	if q.Check.Expect != "" {
+		return greeting(ctx, c, q.Check)
 	}
 	_ = c.Close()
 	return Result{}

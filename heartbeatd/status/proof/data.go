@@ -40,6 +40,7 @@ type ServiceData struct {
 	Running  bool
 	OnMirror bool
 	Local    []LocalFile // The certain ones come first.
+	Closed   []LocalFile // It has written and closed these since its start was complete.
 }
 
 // LocalFile is a data file on a disk of this node.
@@ -87,6 +88,16 @@ func (d Data) judge(t *Tracker, p *Probe) (f finding) {
 			dirs = append(dirs, file.Dir)
 		}
 	}
+	for _, s := range d.Services {
+		for _, file := range s.Closed {
+			if !t.Current() {
+				break
+			}
+			if m.place, dirs = SomeLocal, append(dirs, file.Dir); f.kind == "" {
+				f, m.blamed = finding{kind: KindMaybeUnmirrored, names: file.names(), text: s.Name + " has written a file outside its mirror, which a failover would leave on " + t.node}, s.Name
+			}
+		}
+	}
 	f.names += further(dirs)
 	return f
 }
@@ -109,8 +120,10 @@ func further(dirs []string) string {
 	return ", and its group also in " + strings.Join(others, ", ")
 }
 
+func (l LocalFile) names() string { return fmt.Sprintf("%s (%s)", l.Dir, l.Path) }
+
 func (l LocalFile) finding(service, node string) finding {
-	names := fmt.Sprintf("%s (%s)", l.Dir, l.Path)
+	names := l.names()
 	if l.Certain {
 		return finding{kind: KindUnmirrored, text: service + " keeps data outside its mirror, so a failover would leave it on " + node, names: names}
 	}

@@ -25,6 +25,11 @@ func ObjectionTo(v *cluster.View, g cluster.GroupView, target string) Objection 
 			return Objection{cmp.Or(u.Reason, target+" cannot run it"), "anyway"}
 		}
 	}
+	for _, t := range v.Troubles {
+		if t.Kind == KindOwnerMissing && t.Subject == g.Key && t.Node == target {
+			return Objection{t.Text, "anyway"}
+		}
+	}
 	return Objection{cmp.Or(OtherVersion(v, g, target), unreachableAt(v, g, target)), "anyway"}
 }
 

@@ -41,6 +41,8 @@ type Group struct {
 
 	Unfenced  bool // The cluster arbitrates, but a mirror of the group would write alone without asking it.
 	Databases bool // It runs a database whose versions are compared.
+
+	UsesAccounts bool // Its files belong to accounts of the host, and not to those of containers, guests or NFS clients.
 }
 
 // AddGroup appends a group. monitored reports whether the resource with an index has a monitor.
@@ -76,6 +78,9 @@ func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 			g.Mounts = append(g.Mounts, fs)
 		}
 	}
+	g.UsesAccounts = !slices.ContainsFunc(resources, func(s catalog.Spec) bool {
+		return s.Name == catalog.Compose || s.Has(catalog.Guest) || s.Has(catalog.ExportsNFS)
+	})
 	p.Groups = append(p.Groups, g)
 }
 

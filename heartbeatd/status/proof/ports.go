@@ -62,6 +62,7 @@ func (l Listeners) judge(t *Tracker, p *Probe) (f finding) {
 		t.repeat(p.Group, OfCertificates, OfDatabases)
 	}
 	p.sockets = l.Stamp
+	p.listening.observe(l, t.Exclude)
 	queues := p.queues
 	p.address, p.ports, p.queues = l.Own, nil, map[netip.AddrPort]int{}
 	vips, atNode := t.Groups[p.Group].VIPs, t.Groups[p.Group].AtNode

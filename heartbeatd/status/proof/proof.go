@@ -81,6 +81,7 @@ const (
 	KindExpiring         = "certificate_expiring"
 	KindExpired          = "certificate_invalid"
 	KindOtherVersion     = "database_version_differs"
+	KindOwnerMissing     = "data_owner_missing"
 	KindOldCollation     = "collation_outdated"
 )
 

@@ -15,7 +15,7 @@ import (
 
 // A report is a serial number, the words of rollout.go, and an entry for each group, separated by spaces. An entry has these fields:
 //
-//	INDEX,o|s,MARK,MARK,MARK,MARK,GAP,[OWN-ADDRESS][,VIP-INDEX:PORT]...[,DRILL-FACT]...[,rROUTES][,dm|dl][,sNAME=VERSION]...
+//	INDEX,o|s,MARK,MARK,MARK,MARK,GAP,[OWN-ADDRESS][,VIP-INDEX:PORT]...[,DRILL-FACT]...[,rROUTES][,dm|dl][,sNAME=VERSION]...[,lSOCKETS][,uOWNERS]
 //
 // The sender is the group's owner or a standby. A mark is the first letter of a state, and the age in seconds if it has
 // one. Ages need no common clock.
@@ -37,6 +37,8 @@ type entry struct {
 	routes  Routes
 	data    string // This is AllMirrored, SomeLocal or empty.
 	needs   []services.Version
+	sockets []cluster.SocketView
+	owners  string
 	heard   time.Time // This is set for the entry of a peer.
 }
 
@@ -51,6 +53,7 @@ func missingEntry() (e entry) {
 func (e entry) saysSame(other entry) bool {
 	return e.owner == other.owner && e.gap == other.gap && e.drill == other.drill && e.routes == other.routes && e.data == other.data &&
 		e.address == other.address && slices.Equal(e.ports, other.ports) && slices.Equal(e.needs, other.needs) &&
+		slices.Equal(e.sockets, other.sockets) && e.owners == other.owners &&
 		slices.EqualFunc(e.marks[:], other.marks[:], func(a, b mark) bool { return a.state == b.state })
 }
 
@@ -106,6 +109,9 @@ func (t *Tracker) appendEntry(text []byte, now time.Time, g int) []byte {
 	}
 	for _, v := range e.needs {
 		text = fmt.Appendf(text, ",s%s=%s", v.Name, v.Number)
+	}
+	if text = appendSockets(text, e.sockets); e.owners != "" {
+		text = fmt.Append(text, ",u", e.owners)
 	}
 	return text
 }
@@ -165,6 +171,7 @@ func (t *Tracker) parseEntry(now time.Time, word string) (g int, e entry, ok boo
 	gap, _ := strconv.ParseUint(fields[fixed-2], 10, 8)
 	e.address, _ = netip.ParseAddr(fields[fixed-1])
 	e.gap, e.drill, e.needs = arbiter.Gap(gap), parseDrillFacts(fields[fixed:], now), parseNeeds(fields[fixed:])
+	e.sockets, e.owners = parseSockets(fields[fixed:]), parseOwners(fields[fixed:])
 	for _, field := range fields[fixed:] {
 		switch field {
 		case "r1", "r2", "r3":

@@ -26,7 +26,7 @@ func (t *Tracker) Show(now time.Time, v *cluster.View) {
 			}
 			switch proof {
 			case failover:
-				view.VersionsAgeMS = t.versionsAge(now, g)
+				view.VersionsAgeMS, view.Sockets = t.versionsAge(now, g), t.entryOf(now, v.Groups[g].Owner, g).sockets
 				if m.state == Passed {
 					view.Tested = t.bestStandby(now, v, g, proof).drill.tested
 					view.Text += basis(now, view.Tested)

@@ -31,6 +31,8 @@ const (
 	OfCertificates        // Certificates
 	OfDatabases           // Databases
 	OfSoftware            // Software
+	OfOwners              // Owners
+	OfAccounts            // Accounts
 )
 
 // Target is what a probe examines: an Aspect, or else the file system at Dir, or else the port Port from the standby, or
@@ -42,6 +44,7 @@ type Target struct {
 	Port    netip.AddrPort
 	Peer    netip.Addr    // If it is valid, it replaces the virtual IP of Port.
 	Expects time.Duration // The peer tests the same port of this node within this time.
+	Owners  string        // With OfAccounts, this is the active node's Owners.Summary.
 }
 
 // Probe is repeated for as long as its group stays on the same node.
@@ -63,6 +66,8 @@ type Probe struct {
 	settings  uint32
 	sockets   uint32  // This is Listeners.Stamp.
 	damage    finding // It comes on top of any other finding about a file system.
+	listening socketMemory
+	owners    string
 	routes    Routes
 	data      dataMemory
 	databases databaseMemory
@@ -153,7 +158,7 @@ func (t *Tracker) targets(now time.Time, v *cluster.View, g int) (list []Target)
 	if !runs(group) || v.Maintenance || v.Shutdown || slices.ContainsFunc(v.Mirrors, suspended) {
 		return nil
 	}
-	list = t.firewallTargets(now, v, g)
+	list = append(t.firewallTargets(now, v, g), t.ownerTargets(now, v, g)...)
 	if t.Enabled && !slices.Contains(t.Exclude, excludeRoute) {
 		list = append(list, Target{Group: g, Aspect: OfRoutes})
 	}
@@ -263,6 +268,7 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	for _, p := range t.probes[g] {
 		e.ports, e.address = append(e.ports, p.ports...), cmp.Or(e.address, p.address)
 		e.routes, e.needs = e.routes|p.routes, append(e.needs, p.needs...)
+		e.sockets, e.owners = append(e.sockets, p.listening.lasting...), cmp.Or(e.owners, p.owners)
 		proof, m, counts := t.partOf(now, p)
 		if !counts {
 			continue
@@ -284,7 +290,7 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	ready.PortUnusable = slices.ContainsFunc(t.probes[g], func(p *Probe) bool {
 		return p.shown && (p.finding.kind == KindBlockedOnStandby || p.finding.kind == KindTakenOnStandby)
 	})
-	if v.FailedDrill(v.Groups[g], v.Node) != "" {
+	if p := t.probe(g, OfAccounts); v.FailedDrill(v.Groups[g], v.Node) != "" || p != nil && p.finding.kind == KindOwnerMissing {
 		ready.Fit = 0
 	}
 	e.gap, at = ready.Decide()

@@ -91,7 +91,12 @@ func (a agent) startAll(ctx context.Context, steps []step) (started []step, ok b
 		if s.Device != "" && !a.job.Quick && !perform("fsck of "+s.Device, func() event { return checkFilesystem(ctx, s) }) {
 			return nil, false
 		}
-		if !perform("start of "+s.Resource.Word, func() event { return a.advise(s, a.start(ctx, s)) }) {
+		var e event
+		if !perform("start of "+s.Resource.Word, func() event { e = a.advise(s, a.start(ctx, s)); return e }) {
+			return nil, false
+		}
+		if e.Kind == skipped { // What follows may need it.
+			send(event{Kind: finished})
 			return nil, false
 		}
 		started = append(started, s)
@@ -100,7 +105,7 @@ func (a agent) startAll(ctx context.Context, steps []step) (started []step, ok b
 }
 
 func (a agent) checkAll(ctx context.Context, started []step) bool {
-	since := time.Now()
+	since, unknown := time.Now(), false // A service that still recovers may not listen yet.
 	pace.Sleep(ctx, checkPause)
 	for _, s := range started {
 		what := "monitor of "
@@ -112,13 +117,17 @@ func (a agent) checkAll(ctx context.Context, started []step) bool {
 			if m.Check.Target != "" {
 				subject += " (" + m.Check.Target + ")"
 			}
-			if !perform(subject, func() event { return a.advise(s, a.check(ctx, s.Resource, m, since)) }) {
+			if !perform(subject, func() event {
+				e := a.advise(s, a.check(ctx, s.Resource, m, since))
+				unknown = unknown || e.Kind == skipped
+				return e
+			}) {
 				return false
 			}
 		}
 	}
 	a.noteCollations(ctx, started)
-	return a.checkData(ctx, started)
+	return a.checkData(ctx, started) && (unknown || a.comparePorts(ctx, since))
 }
 
 func perform(subject string, f func() event) bool {
@@ -147,6 +156,9 @@ func (a agent) start(ctx context.Context, s step) event {
 	result := a.runner.Start(ctx, r)
 	if result.OK() {
 		return event{Kind: succeeded}
+	}
+	if why := limitOfSandbox(s, result.Output); why != "" {
+		return event{Kind: skipped, Text: why}
 	}
 	e := a.failure(ctx, r, began, result.Output, result.TimedOut || result.Duration > slowStart)
 	switch {
@@ -199,12 +211,12 @@ func (a agent) check(ctx context.Context, r resource.Resource, m config.Monitor,
 		asked := time.Now()
 		result := a.prober.Ask(ctx, q)
 		result.Process.Close()
-		if result.Answer == monitor.Good || result.Answer == monitor.Degraded {
+		if result.Answer == monitor.Good || result.Answer == monitor.Degraded && m.Check.Expect == "" { // The sandbox has no clients that could make a server busy.
 			return event{Kind: succeeded, Text: result.Reason}
 		}
 		pause, slow := checkPause, result.Answer == monitor.Late || time.Since(asked) > slowCheck
 		if time.Since(started) >= m.Rule.Grace {
-			failures, pause = failures+1, m.Rule.Interval
+			failures, pause = failures+1, min(m.Rule.Interval, shortGrace)
 		} else if prompt && result.Answer == monitor.Bad && !slow && time.Since(started) >= shortGrace {
 			failures++
 		}

@@ -153,6 +153,7 @@ func (s *session) release(ctx context.Context, warden int, input io.Writer) (err
 	if s.job.Sandbox.Network, err = sandbox.HostNetwork(); err != nil {
 		return err
 	}
+	s.job.findImages(ctx)
 	s.job.Sandbox.Named = append(s.job.Sandbox.Named, s.job.HaDir)
 	// The sandbox lacks shared storage and the mirrors of other groups, so a service would seem to write there locally.
 	s.job.Exclude = slices.Concat(s.job.Exclude, s.job.Sandbox.Hidden, writes.NonLocal())

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/service/drillstate"
@@ -21,8 +22,10 @@ type Job struct {
 	Quick bool     // The file systems are not checked.
 	// OwnerData is cluster.ProofView.Data of the active node. Without it, the drill does not look where the services write.
 	OwnerData string
-	RunDir    string
-	Before    Rehearsal
+	// OwnerSockets are the ports on which the group listens on the active node.
+	OwnerSockets []cluster.SocketView
+	RunDir       string
+	Before       Rehearsal
 
 	Node                  string
 	Line                  string        // This is the drill line of the group, to which skip= can be added.

@@ -32,7 +32,7 @@ func Delegate(ctx context.Context, pid int, name string) (string, error) {
 	// systemd-run can only put itself into a scope, so a shell keeps the scope alive until the process has joined it.
 	// The cpu controller is left out: on some kernels, enabling it denies real-time scheduling to the other services.
 	holder := exec.CommandContext(ctx, "systemd-run", "--quiet", "--scope", "--collect", "--unit="+unit, "--description="+name,
-		"--property=Delegate=memory", "--property=TasksMax=50%", "--property=MemoryMax="+memoryLimit(),
+		"--property=Delegate=memory pids", "--property=TasksMax=50%", "--property=MemoryMax="+memoryLimit(),
 		"--property=KillSignal=SIGKILL", "/bin/sh", "-c", "grep ^0:: /proc/self/cgroup && read -r _")
 	var complaint bytes.Buffer
 	holder.Stderr = &complaint

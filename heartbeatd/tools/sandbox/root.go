@@ -73,6 +73,9 @@ func enterRoot(s Spec, absent func(mountPoint, why string)) error {
 	if err := copyRuntimeDirs(visible, s.Cgroup != ""); err != nil {
 		return err
 	}
+	if err := s.Images.provide(); err != nil {
+		return err
+	}
 	if err := os.Chdir(newRoot); err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func copyRuntimeDirs(mounted map[string]*mounts.Mount, withSystemd bool) error {
 func isLeftover(path string, info fs.FileInfo, sockets []byte) bool {
 	const maxSize = 64 << 10
 	switch {
-	case below(path, hostState):
+	case below(path, hostState), below(path, podmanState):
 		return false
 	case info.Mode().Type() == fs.ModeSocket:
 		return !bytes.Contains(sockets, []byte(path+"\n"))

@@ -29,8 +29,9 @@ type Spec struct {
 	Named   []string          // paths that the group names, whose file systems it needs
 	Devices map[string]uint64 // the only block devices that exist, by their paths below /dev
 	Network Network
-	Cgroup  string   // a directory from Delegate; if it is set, the sandbox boots systemd
-	Stubs   []string // services that start successfully and do nothing
+	Images  ImageStore // With it, the sandbox can run Podman.
+	Cgroup  string     // a directory from Delegate; if it is set, the sandbox boots systemd
+	Stubs   []string   // services that start successfully and do nothing
 }
 
 // Attributes are those with which the process that calls Boot must be started.
@@ -71,6 +72,9 @@ func Boot(s Spec, payload *exec.Cmd, absent func(mountPoint, why string)) error 
 	}
 	payload.ExtraFiles = []*os.File{layers} // for InheritLayers
 	if err := enterRoot(s, absent); err != nil {
+		return err
+	}
+	if err := s.Images.configure(); err != nil {
 		return err
 	}
 	if s.Cgroup != "" {

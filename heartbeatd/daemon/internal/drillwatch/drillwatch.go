@@ -132,7 +132,7 @@ func (w *Watch) read() {
 	var views []cluster.DrillView
 	var troubles []problem.Trouble
 	for i, t := range w.trackers {
-		in := drillstate.Inputs{Stamps: [3]uint32{host.Sum, w.node.Files(), owners[i].settings}}
+		in := drillstate.Inputs{Stamps: [4]uint32{host.Sum, w.node.Files(), owners[i].settings, drillstate.StampSockets(v, i)}}
 		if host.Installing {
 			in.Busy = "a package manager is running"
 		} else if verbRuns || owners[i].verbRuns {

@@ -26,6 +26,10 @@ type Settings struct {
 	ShutdownNotes   string           // This is the directory of fsdamage.Note.
 	URLs            map[int][]string // The monitors of each group fetch these.
 	Media           []config.MediaSpec
+	Compared        []string // These are the paths of same and per_node.
+
+	// Spawn runs a function in a goroutine for which the daemon waits, with a context that ends with the daemon. It may be nil.
+	Spawn func(func(context.Context))
 }
 
 // Host is this node. Its methods may be called from any goroutine.
@@ -67,6 +71,10 @@ func (h *Host) Probe(ctx context.Context, t proof.Target) proof.Result {
 		return h.databases(ctx, t.Group)
 	case t.Aspect == proof.OfSoftware:
 		return h.software(ctx, t.Group)
+	case t.Aspect == proof.OfOwners:
+		return h.dataOwners(ctx, t.Group)
+	case t.Aspect == proof.OfAccounts:
+		return compareAccounts(ctx, t.Owners)
 	case t.Dir != "":
 		return h.space(ctx, t.Dir)
 	case !t.Port.IsValid():

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/node/writes"
+	"example.org/classicha.git/heartbeatd/service/accounts"
 	"example.org/classicha.git/heartbeatd/service/audit"
 	"example.org/classicha.git/heartbeatd/service/hbservice"
 	"example.org/classicha.git/heartbeatd/status/proof"
@@ -30,7 +31,9 @@ const (
 
 // observer belongs to one group. Its flags are set while a child runs.
 type observer struct {
-	files, links, ports, versions atomic.Bool
+	files, links, ports, versions, owners atomic.Bool
+
+	closed closeWatch
 
 	installed atomic.Pointer[hbservice.Installation]
 
@@ -39,7 +42,10 @@ type observer struct {
 }
 
 // observed is what the last observation has found on local disks.
-type observed struct{ certain, linked []writes.File }
+type observed struct {
+	certain, linked []writes.File
+	closed          []string
+}
 
 // request is the argument of that child. It has Files, Ports or Databases.
 type request struct {
@@ -47,6 +53,8 @@ type request struct {
 	Links   []string // With these, the question is that of writes.Linked.
 	Ports   *hbservice.TLSQuery
 	ConfDir string
+	Owners  []string   // These are mount points.
+	Closes  [][]string // These are the cgroups of each service. The child runs until its input ends.
 
 	Databases []string                // These are resources.
 	Installed *hbservice.Installation // With this earlier answer, the question is what is installed for them.
@@ -55,15 +63,21 @@ type request struct {
 
 func runObserver(argument string) {
 	_ = os.WriteFile("/proc/self/comm", []byte(observerName), 0)
-	debug.SetGCPercent(800) // It lives only for a moment.
 	var r request
 	err := json.Unmarshal([]byte(argument), &r)
+	if r.Closes == nil {
+		debug.SetGCPercent(800) // It lives only for a moment.
+	}
 	ctx, out := context.Background(), json.NewEncoder(os.Stdout)
 	switch {
 	case r.Files != nil && r.Links != nil:
 		err = out.Encode(writes.Linked(*r.Files, r.Links))
 	case r.Files != nil:
 		err = out.Encode(writes.Observe(ctx, *r.Files))
+	case r.Owners != nil:
+		err = out.Encode(accounts.IDs(r.Owners))
+	case r.Closes != nil:
+		err = reportCloses(r.Closes, out)
 	case r.Ports != nil:
 		err = out.Encode(hbservice.Certificates(ctx, audit.System("", r.ConfDir, nil), *r.Ports))
 	case r.Installed != nil:
@@ -128,8 +142,9 @@ func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
 	if len(o.last) != len(list) {
 		o.last = make([]observed, len(list))
 	}
+	closed := h.takeCloses(&o.closed, list)
 	for i := range list {
-		list[i].Known = o.last[i].certain
+		list[i].Known, list[i].Closed = o.last[i].certain, slices.Concat(o.last[i].closed, closed[i])
 	}
 	var usage []writes.Usage
 	query := writes.Query{Services: list, Mirrored: h.plan.Moving, Exclude: h.plan.Exclude}
@@ -148,6 +163,10 @@ func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
 		s := proof.ServiceData{Name: u.Service, Running: u.Running, OnMirror: u.OnMirror}
 		for _, f := range slices.Concat(last.linked, u.Local) {
 			s.Local = append(s.Local, proof.LocalFile{Path: f.Path, Dir: f.Dir, Certain: f.Certain})
+		}
+		last.closed = nil
+		for _, f := range u.Closed {
+			last.closed, s.Closed = append(last.closed, f.Path), append(s.Closed, proof.LocalFile{Path: f.Path, Dir: f.Dir})
 		}
 		d.Services = append(d.Services, s)
 	}

@@ -71,7 +71,10 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 	}
 	s.host, s.tracker = evidence.New(plan, groups, runner, start), proof.Tracker{Plan: plan}
 	s.host.Settings = evidence.Settings{ConfDir: s.ConfDir, RunDir: s.RunDir, ShutdownNotes: filepath.Join(s.StateDir, fsdamage.NotesDir), URLs: map[int][]string{},
-		Media: s.Conf.HA.Media}
+		Media: s.Conf.HA.Media, Spawn: func(f func(context.Context)) { s.Loop.Go(func() { f(s.Loop.Context()) }) }}
+	for _, w := range slices.Concat(ext.Same, ext.PerNode) {
+		s.host.Compared = append(s.host.Compared, w.Text)
+	}
 	for _, m := range s.Conf.Monitors {
 		if u, err := url.Parse(m.Check.Target); err == nil && m.Check.Kind == monitor.HTTP { // The rest may have secrets.
 			s.host.URLs[m.Group] = append(s.host.URLs[m.Group], u.Scheme+"://"+u.Host)

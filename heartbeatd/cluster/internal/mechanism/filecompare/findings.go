@@ -103,6 +103,15 @@ func (c *Comparer) Differing(node, limit int) (paths []string) {
 	return paths
 }
 
+// Subject is that of the problem that names the differences.
+const Subject = "files"
+
+// DifferOnlyIn reports whether there are differences from a node, and the patterns cover all of them.
+func (c *Comparer) DifferOnlyIn(node int, patterns []string) bool {
+	list, covered := c.peers[node].reported(""), manifest.NewPatterns(patterns)
+	return len(list) > 0 && !slices.ContainsFunc(list, func(x finding) bool { return !covered.Cover(x.path) })
+}
+
 // Troubles returns the differences from a node, and what either of the two cannot read.
 func (c *Comparer) Troubles(node int) (list []problem.Trouble) {
 	for _, unknownOn := range []string{"", c.Node(), c.Nodes[node]} {
@@ -130,7 +139,7 @@ func (c *Comparer) trouble(node int, unknownOn string) problem.Trouble {
 	}
 	if unknownOn == "" {
 		const propagate = "run hb apply on the node that has the correct files"
-		t := problem.Trouble{Node: name, Kind: model.KindDrift, Subject: "files", Text: fmt.Sprintf("files are not the same on %s and %s", c.Node(), name)}.Quote(": ", names)
+		t := problem.Trouble{Node: name, Kind: model.KindDrift, Subject: Subject, Text: fmt.Sprintf("files are not the same on %s and %s", c.Node(), name)}.Quote(": ", names)
 		if slices.ContainsFunc(list, func(x finding) bool { return x.onlyTarget }) {
 			t = t.Advise(problem.AfterSemicolon, "list the link's target under same or per_node in haext.cf")
 			t.Text += ", and " + propagate

@@ -88,16 +88,27 @@ func (fj *Judge) TroublesOf(p *roster.Peer) []problem.Trouble {
 	if p == fj.roster.Self {
 		list = fj.out.OwnTroubles()
 	}
-	if p == fj.roster.Self && len(fj.roster.Others) == 1 {
-		p = fj.roster.Other()
-	}
-	if p != fj.roster.Self {
+	if p = fj.comparedWith(p); p != fj.roster.Self {
 		list = append(slices.Clip(list), fj.files.Troubles(p.Index)...)
 		if fj.files.Pending(p.Index) {
 			list = append(list, problem.Trouble{Kind: model.KindDrift, Text: "the files of " + fj.cfg.Node + " and " + p.Name + " are still being compared"})
 		}
 	}
 	return list
+}
+
+// comparedWith returns the peer whose files decide about p. That is this node itself if there are several.
+func (fj *Judge) comparedWith(p *roster.Peer) *roster.Peer {
+	if p == fj.roster.Self && len(fj.roster.Others) == 1 {
+		return fj.roster.Other()
+	}
+	return p
+}
+
+// spares reports whether a difference of the files concerns only other groups.
+func (fj *Judge) spares(t problem.Trouble, p *roster.Peer, group *model.Group) bool {
+	p = fj.comparedWith(p)
+	return t.Subject == filecompare.Subject && len(group.ForeignFiles) > 0 && p != fj.roster.Self && fj.files.DifferOnlyIn(p.Index, group.ForeignFiles)
 }
 
 func (fj *Judge) Given(p *roster.Peer, troubles []problem.Trouble, groups []int) (worst Result) {
@@ -126,7 +137,7 @@ func (fj *Judge) Given(p *roster.Peer, troubles []problem.Trouble, groups []int)
 			concerns := func() bool {
 				return t.Subject == group.Key || t.Subject == model.OneField(group.Key) || slices.Contains(group.Announced, t.Subject)
 			}
-			if t.Kind == model.KindDrift || slices.Contains(doubtfulKinds, t.Kind) && concerns() {
+			if t.Kind == model.KindDrift && !fj.spares(t, p, group) || slices.Contains(doubtfulKinds, t.Kind) && concerns() {
 				note(Doubtful, t.Text)
 			}
 		}

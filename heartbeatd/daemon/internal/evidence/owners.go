@@ -1,0 +1,38 @@
+package evidence
+
+import (
+	"context"
+
+	"example.org/classicha.git/heartbeatd/service/accounts"
+	"example.org/classicha.git/heartbeatd/status/proof"
+)
+
+func (h *Host) dataOwners(ctx context.Context, group int) proof.Owners {
+	var dirs []string
+	for _, fs := range h.plan.Groups[group].Mounts {
+		if fs.OwnsDevice() {
+			dirs = append(dirs, fs.Dir)
+		}
+	}
+	if len(dirs) == 0 {
+		return proof.Owners{}
+	}
+	var ids [2][]uint32
+	var summary string
+	_, err := h.observe(ctx, &h.observers[group].owners, request{Owners: dirs}, &ids)
+	if err == nil {
+		summary, err = accounts.Summarize(ctx, ids, accounts.Getent)
+	}
+	if err != nil {
+		return proof.Owners{Error: err.Error()}
+	}
+	return proof.Owners{Summary: summary}
+}
+
+func compareAccounts(ctx context.Context, summary string) proof.Accounts {
+	difference, err := accounts.Compare(ctx, summary, accounts.Getent)
+	if err != nil {
+		return proof.Accounts{Error: err.Error()}
+	}
+	return proof.Accounts{Difference: difference}
+}
