@@ -23,10 +23,12 @@ type balancer struct {
 	probes  []probe               // The most telling one is the first.
 	loss    *packetloss.Meter
 	reached func()
-	found   func() // It is called when an address has begun to check regularly.
+	found   func()             // It is called when an address has begun to check regularly.
+	silent  func(last Checker) // It gets the last host that has checked when all checks cease, and the zero value when one resumes.
 
 	mu       sync.Mutex
 	checkers []*Checker
+	ceased   Checker // This is the last argument of silent.
 }
 
 // probe reports whether a host answers. It gets the source of the last check.
@@ -49,6 +51,8 @@ const (
 	regularAfter = 3               // Fewer requests may be an operator's.
 	forgetAfter  = 2 * time.Minute // No balancer checks less often.
 	surveyEvery  = 30 * time.Second
+	missedAfter  = 10 // The end of this many checks is a problem.
+	minSilence   = 10 * time.Second
 )
 
 // networkProbes end with ARP, because a provider's hypervisor may answer it for a host that cannot be reached.
@@ -109,8 +113,30 @@ func (b *balancer) run(ctx context.Context) {
 		if b.round(ctx, &probing) {
 			b.reached()
 		}
+		if last, changed := b.silence(); changed {
+			b.silent(last)
+		}
 		probing.Wait()
 	}
+}
+
+// silence returns the argument of silent. It outlasts forgetAfter.
+func (b *balancer) silence() (last Checker, changed bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	last = b.ceased
+	for _, c := range b.checkers {
+		switch {
+		case c.Checks < regularAfter:
+		case time.Since(c.Last) < max(minSilence, 3*c.gap) || c.gap == 0: // A restart in place does not pass the gap on.
+			changed, b.ceased = b.ceased != Checker{}, Checker{}
+			return Checker{}, changed
+		case c.Checks >= missedAfter && c.Last.After(last.Last):
+			last = *c
+		}
+	}
+	changed, b.ceased = !last.Last.Equal(b.ceased.Last), last
+	return last, changed
 }
 
 // round starts the probes, and reports whether a check has just arrived. Rare checks do not count, because their absence

@@ -34,7 +34,7 @@ func TestContactWithTheBalancer(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var cut atomic.Bool
 			var reports atomic.Int64
-			b := &balancer{every: every, counts: func(netip.Addr) bool { return !c.peer }, reached: func() { reports.Add(1) }, found: func() {}, loss: new(packetloss.Meter)}
+			b := &balancer{every: every, counts: func(netip.Addr) bool { return !c.peer }, reached: func() { reports.Add(1) }, found: func() {}, silent: func(Checker) {}, loss: new(packetloss.Meter)}
 			for _, a := range c.probes {
 				b.probes = append(b.probes, func(context.Context, netip.AddrPort, time.Duration) bool {
 					return a == always || a == untilCut && !cut.Load()
@@ -64,4 +64,36 @@ func TestContactWithTheBalancer(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheEndOfTheChecksIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var silent atomic.Bool
+		b := &balancer{every: time.Second, counts: func(netip.Addr) bool { return true }, reached: func() {}, found: func() {}, loss: new(packetloss.Meter),
+			silent: func(last Checker) { silent.Store(last.From.IsValid()) }}
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go b.run(ctx)
+		for _, step := range []struct {
+			name, from     string
+			checks         int
+			interval, then time.Duration
+			want           bool
+		}{
+			{"an operator's requests", "10.0.0.9:1", 5, time.Second, time.Minute, false},
+			{"one missed check", "10.0.0.2:1", 20, 15 * time.Second, 15 * time.Second, false},
+			{"the checks cease", "10.0.0.2:1", 3, 15 * time.Second, 35 * time.Second, true},
+			{"an hour later", "", 0, 0, time.Hour, true},
+			{"another balancer", "10.0.0.3:1", 20, time.Second, 0, false},
+			{"frequent checks cease", "", 0, 0, 11 * time.Second, true},
+		} {
+			for range step.checks {
+				b.checked(netip.MustParseAddrPort(step.from), netip.MustParseAddr("10.0.0.11"))
+				time.Sleep(step.interval)
+			}
+			if time.Sleep(step.then); silent.Load() != step.want {
+				t.Errorf("%s: got silent %v", step.name, !step.want)
+			}
+		}
+	})
 }

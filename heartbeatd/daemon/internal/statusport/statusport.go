@@ -54,11 +54,20 @@ type Port struct {
 func New(deps Deps, checkers []Checker) *Port {
 	p := &Port{Deps: deps}
 	p.balancer = balancer{every: deps.Conf.HA.Keepalive, counts: p.mayBeBalancer, probes: networkProbes, loss: deps.Loss,
-		reached: func() { deps.Loop.Post(cluster.BalancerReached{}) }, found: deps.PathChanged}
+		reached: func() { deps.Loop.Post(cluster.BalancerReached{}) }, found: deps.PathChanged, silent: p.reportSilence}
 	for _, c := range checkers {
 		p.balancer.checkers = append(p.balancer.checkers, &c)
 	}
 	return p
+}
+
+func (p *Port) reportSilence(last Checker) {
+	report := cluster.HostTroubles{Source: "load balancer"}
+	if node := p.Conf.HA.Node; last.From.IsValid() {
+		text := fmt.Sprintf("the load balancer %s no longer checks %s, so clients may not reach that node", last.From.Addr(), node)
+		report.List = []problem.Trouble{{Kind: "balancer_silent", Subject: node, Text: text}}
+	}
+	p.Loop.Post(report)
 }
 
 // Checkers returns what the next incarnation must know. It would need three checks to learn it, which can take a minute.
