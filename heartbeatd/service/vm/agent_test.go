@@ -71,8 +71,6 @@ func (m *model) execute(ctx context.Context, words ...string) (string, error) {
 	case "stat":
 		_, err := os.Stat(words[len(words)-1])
 		return "", err
-	case "test":
-		return "", errors.New("no such bridge")
 	case "sync", "systemctl":
 		return "", nil
 	case "qemu-img":
@@ -80,6 +78,9 @@ func (m *model) execute(ctx context.Context, words ...string) (string, error) {
 	case m.command("")[0]:
 		return "", m.rehearse(ctx)
 	case "sh":
+		if words[2] == `test -e "$1"` {
+			return "", errors.New("no such bridge")
+		}
 		if m.faults["watch"] != "" {
 			return "", errors.New(m.faults["watch"])
 		}

@@ -124,7 +124,7 @@ func (n Node) missingNetworks(ctx context.Context, def *definition) (list []Prob
 			if name == "" {
 				kind, name = "interface", source.attr("dev")
 			}
-			if _, err := n.Run(ctx, "test", "-e", "/sys/class/net/"+name); err != nil {
+			if !n.has(ctx, "/sys/class/net/"+name) {
 				list = append(list, Problem{Obstacle, fmt.Sprintf("the %s %s of guest %s is missing on %s", kind, name, def.name, n.Name), "create it with the same name on all nodes, now and at boot"})
 			}
 		case "network":

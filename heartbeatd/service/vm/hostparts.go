@@ -21,7 +21,7 @@ func (g *Guest) missingParts(ctx context.Context, n Node) (list []Problem) {
 		if within(path, g.dir) {
 			continue
 		}
-		if _, err := n.Run(ctx, "test", "-e", path); err != nil {
+		if !n.has(ctx, path) {
 			lacks(path, "provide it on all nodes, or remove it from the definition")
 		}
 	}

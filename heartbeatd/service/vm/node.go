@@ -30,6 +30,12 @@ func Local(name string) Node {
 	}}
 }
 
+// has reports whether a path exists. It asks the shell's builtin, because the program test differs between distributions.
+func (n Node) has(ctx context.Context, path string) bool {
+	_, err := n.Run(ctx, "sh", "-c", `test -e "$1"`, "sh", path)
+	return err == nil
+}
+
 // virshCommand gets untranslated messages from the system's libvirt, whatever the caller's environment selects.
 var virshCommand = []string{"env", "LC_ALL=C", "virsh", "--quiet", "--connect=qemu:///system"}
 

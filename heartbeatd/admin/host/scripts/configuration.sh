@@ -141,6 +141,10 @@ pg_setting() { timeout 60 "$pg/bin/postgres" -C "$1" -D "$instance" 2>/dev/null;
 # as_owner COMMAND... runs in the data directory, as the server does.
 as_owner() (cd "$data" && timeout 20 runuser -u "$(stat -c %U .)" -- "$@" </dev/null)
 
+# owner_may -r|-w PATH asks the shell's builtin. The program of uutils ignores supplementary groups and ACLs.
+# shellcheck disable=SC2016
+owner_may() { as_owner sh -c 'test "$1" "$2"' sh "$1" "$2"; }
+
 # check_postgresql DIR tests what the start of an instance reads. Only a running server can parse pg_hba.conf.
 # pg_file_settings has an error for each changed setting that needs a restart.
 check_postgresql() {
@@ -157,14 +161,14 @@ check_postgresql() {
 	fi
 	[ "$(pg_setting ssl)" != on ] || for name in ssl_cert_file ssl_key_file ssl_ca_file ssl_crl_file ssl_dh_params_file; do
 		file=$(pg_setting $name)
-		[ -z "$file" ] || as_owner test -r "$file" || echo "$name: the server cannot read $file"
+		[ -z "$file" ] || owner_may -r "$file" || echo "$name: the server cannot read $file"
 	done
 	# shellcheck disable=SC2016 # PostgreSQL expands $libdir.
 	[ "$(pg_setting dynamic_library_path)" != '$libdir' ] || for name in $(pg_setting shared_preload_libraries | tr ',"' '  '); do
 		(cd "$pg/lib" && file=${name#'$libdir/'} && { [ -f "$file" ] || [ -f "$file.so" ]; }) || echo "shared_preload_libraries: $name is not installed"
 	done
 	pg_setting unix_socket_directories | tr , '\n' | tr -d '"' | while read -r dir; do
-		case $dir in /*) as_owner test -w "$dir/." || echo "unix_socket_directories: the server cannot write to $dir" ;; esac
+		case $dir in /*) owner_may -w "$dir/." || echo "unix_socket_directories: the server cannot write to $dir" ;; esac
 	done
 	as_owner grep -q '^[[:space:]]*[^#[:space:]]' "$hba" 2>/dev/null || echo "$hba has no entries, or the server cannot read it"
 	said=$(as_owner "$pg/bin/psql" -XAtw -h "$(as_owner sed -n 5p postmaster.pid)" -p "$(as_owner sed -n 4p postmaster.pid)" -v ON_ERROR_STOP=1 -c 'SHOW hba_file' \
