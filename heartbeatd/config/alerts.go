@@ -2,6 +2,10 @@ package config
 
 import (
 	"fmt"
+	"net"
+	"net/netip"
+	"regexp"
+	"strconv"
 	"strings"
 )
 
@@ -10,12 +14,22 @@ import (
 type AlertLine struct {
 	Pos     Pos // of the address or the program
 	Address string
+	SMTP    string // This server, as HOST:PORT, takes the mail instead of sendmail.
 	Program string
 	Args    []string // of Program; the first is the recipient for agents of Pacemaker
 }
 
+// SMTPPort is the port of a mail server if no other is named.
+const SMTPPort = "25"
+
+// UsesSendmail reports whether the line needs one of MailPrograms.
+func (l *AlertLine) UsesSendmail() bool { return l.Address != "" && l.SMTP == "" }
+
 // words are the arguments of the directive as a file has them.
 func (l *AlertLine) words() []string {
+	if l.SMTP != "" {
+		return []string{l.Address, "smtp=" + l.SMTP}
+	}
 	if l.Address != "" {
 		return []string{l.Address}
 	}
@@ -51,15 +65,45 @@ func parseAlert(_, rest token, at func(token) Pos) (*AlertLine, Findings) {
 	if wrong, remedy := wrongAddress(w.text); wrong != "" {
 		return fail(w, wrong, remedy)
 	}
-	if len(words) > 1 {
-		remedy := "start a comment with #"
-		if none, _ := wrongAddress(strings.Trim(words[1].text, ",;")); none == "" {
-			remedy = "write a separate alert line for each address"
-		}
-		return fail(words[1], fmt.Sprintf("%s is not expected after the address", words[1].text), remedy)
-	}
 	l.Address = w.text
+	for _, option := range words[1:] {
+		server, isServer := strings.CutPrefix(strings.ToLower(option.text), "smtp=")
+		wrong, remedy := fmt.Sprintf("%s is not expected after the address", option.text), "start a comment with #"
+		switch none, _ := wrongAddress(strings.Trim(option.text, ",;")); {
+		case isServer && l.SMTP != "":
+			wrong, remedy = "smtp= is given twice", "write a separate alert line for each server"
+		case isServer:
+			l.SMTP, wrong, remedy = smtpServer(server)
+		case none == "":
+			remedy = "write a separate alert line for each address"
+		case strings.Contains(option.text, "="), strings.HasPrefix(server, "smtp"):
+			remedy = "the only option is smtp=HOST[:PORT], without spaces"
+		}
+		if wrong != "" {
+			return fail(option, wrong, remedy)
+		}
+	}
 	return l, nil
+}
+
+var smtpHostName = regexp.MustCompile(`^[a-z0-9]([a-z0-9_.-]*[a-z0-9.])?$`)
+
+// smtpServer reads HOST[:PORT], and returns HOST:PORT.
+func smtpServer(s string) (server, wrong, remedy string) {
+	host, port, err := net.SplitHostPort(s)
+	if err != nil {
+		host, port = strings.TrimSuffix(strings.TrimPrefix(s, "["), "]"), SMTPPort
+	}
+	ip, _ := netip.ParseAddr(host)
+	isIP := ip.IsValid() && ip.Zone() == ""
+	isName := smtpHostName.MatchString(host) && strings.Trim(host, "0123456789.") != ""
+	switch number, err := strconv.ParseUint(port, 10, 16); {
+	case !isIP && !isName, err != nil, number == 0:
+		return "", fmt.Sprintf("%q is not a valid mail server", s), "write smtp=HOST or smtp=HOST:PORT, as in smtp=mail.example.org or smtp=[2001:db8::25]:2525"
+	case number == 465:
+		return "", "port 465 begins with TLS, and only STARTTLS is supported", "name a port that takes mail without a login, such as 25"
+	}
+	return net.JoinHostPort(host, port), "", ""
 }
 
 // addressSigns may stand in the name of a mailbox, beside letters and digits.

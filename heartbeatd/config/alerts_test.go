@@ -27,6 +27,23 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
+func TestAlertWithAnSMTPServer(t *testing.T) {
+	for option, want := range map[string]string{
+		"smtp=Mail.example.org": "", "SMTP=192.0.2.25:2525": "", "smtp=2001:db8::25": "", "smtp=[2001:db8::25]": "", "smtp=[2001:db8::25]:587": "",
+		"smtp=": "not a valid mail server", "smtp=mail:": "not a valid mail server", "smtp=mail:0": "not a valid mail server",
+		"smtp=mail:65536": "not a valid mail server", "smtp=smtp://mail": "not a valid mail server", "smtp=me@mail": "not a valid mail server",
+		"smtp=192.0.2.256": "not a valid mail server", "smtp=mail:465": "STARTTLS", "smtp=a smtp=b": "twice",
+		"smtp mail": "the only option", "relay=mail": "the only option",
+	} {
+		text := []byte("alert root@example.org " + option + "\n")
+		e, found := config.ParseExt("haext.cf", text)
+		if want == "" && (len(found) > 0 || len(e.Alerts) != 1) || want != "" && (len(found) != 1 || !strings.Contains(found[0].Sentence(), want)) {
+			t.Errorf("%s: got %q, want %q", option, sentences(found), want)
+		}
+		sameExt(t, text)
+	}
+}
+
 // Each mistake gets one sentence with what to write instead.
 func TestAlertMistakes(t *testing.T) {
 	for line, want := range map[string]string{
@@ -53,7 +70,8 @@ func TestAlertMistakes(t *testing.T) {
 // FuzzAlert: a line is read or refused with a remedy, reads the same when it is printed, and what
 // is read can be run: a path, or an address that is no option and has nothing that ends a line.
 func FuzzAlert(f *testing.F) {
-	for _, l := range []string{"root@example.org", "/etc/ha.d/alert_snmp.sh 192.168.77.9", "root", "<a@b>", "mailto:a@b", "-x@b", "/a '", "a@b, c@d", "\"/a b\" c=d $x", "@", "a@b #c", "mailto:mailto:"} {
+	for _, l := range []string{"root@example.org", "/etc/ha.d/alert_snmp.sh 192.168.77.9", "root", "<a@b>", "mailto:a@b", "-x@b", "/a '", "a@b, c@d", "\"/a b\" c=d $x", "@", "a@b #c", "mailto:mailto:",
+		"a@b smtp=mail", "a@b smtp=[::1]:2525", "a@b smtp=fe80::1%eth0", "a@b smtp= smtp=:"} {
 		f.Add(l)
 	}
 	f.Fuzz(func(t *testing.T, line string) {

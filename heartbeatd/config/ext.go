@@ -112,7 +112,7 @@ var ExtDirectives = []Directive{
 	{Name: SyncWrites, Whole: true, Syntax: "yes|no DIRECTORY", Doc: "make the writes in a directory on a mirror synchronous, for a service that answers before it syncs"},
 	{Name: AtNode, Whole: true, Syntax: "RESOURCE...", Doc: "the groups of these resources have no virtual IP, so the proofs use the active node's own address"},
 	{Name: "runs_everywhere", Whole: true, Syntax: "RESOURCE...", Doc: "these resources may also run on a node that does not own their group"},
-	{Name: "alert", Whole: true, Syntax: "ADDRESS|/PROGRAM [ARGUMENT...]", Doc: "notify operators of changes in the cluster, by mail or through a program"},
+	{Name: "alert", Whole: true, Syntax: "ADDRESS [smtp=HOST[:PORT]] | /PROGRAM [ARGUMENT...]", Doc: "notify operators of changes in the cluster, by mail or through a program"},
 	// The nodes announce this setting in a field of its own.
 	{Name: "encrypt", Once: true, Own: true, Syntax: "no|yes|require", Default: "no", Doc: "encrypt the heartbeats and the requests to the witness"},
 	// Shared compares only a part of these lines.

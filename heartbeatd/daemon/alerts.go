@@ -18,7 +18,7 @@ import (
 func (d *Daemon) startAlerts(env []string) {
 	o := alert.Options{
 		Lines: extOf(d.conf).Alerts, Node: d.conf.HA.Node, Env: env, Log: d.log, Start: d.launcher.Script,
-		Mail: config.MailProgram(sysenv.Executable),
+		Mail: config.MailProgram(sysenv.Executable), MailGroup: alert.FindMailGroup(d.conf, d.status.Load),
 	}
 	if h := d.opt.handover; h != nil {
 		o.Saved = h.Alerts
@@ -55,7 +55,7 @@ func alertTroubles(o alert.Options, executable func(path string) bool, failure f
 		switch {
 		case l.Address == "" && !executable(l.Program):
 			t = t.Quote(": ", l.Program+" is missing or not executable")
-		case l.Address != "" && !executable(o.Mail):
+		case l.UsesSendmail() && !executable(o.Mail):
 			t = t.Quote(": ", "it has neither sendmail nor mail (install one, then restart heartbeat)")
 		case failure(i) != "":
 			t = t.Quote(": ", failure(i))

@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/alert"
+	"example.org/classicha.git/heartbeatd/node/ctl"
 	"example.org/classicha.git/heartbeatd/node/sysenv"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/pace"
@@ -26,7 +27,14 @@ func (l *local) Alert(ctx context.Context, a cluster.Alert) (err error) {
 	if conf == nil || conf.Ext == nil {
 		return nil
 	}
-	q := alert.New(alert.Options{Lines: conf.Ext.Alerts, Node: a.Node, Env: os.Environ(), Mail: config.MailProgram(sysenv.Executable), Log: noLog{}, Start: (*exec.Cmd).Start})
+	group := alert.FindMailGroup(conf, func() *cluster.View {
+		if v, err := ctl.View(ctx, config.ControlSocket); err == nil {
+			return &v
+		}
+		return nil
+	})
+	q := alert.New(alert.Options{Lines: conf.Ext.Alerts, Node: a.Node, Env: os.Environ(), Mail: config.MailProgram(sysenv.Executable), MailGroup: group,
+		Log: noLog{}, Start: (*exec.Cmd).Start})
 	defer q.Close()
 	q.Tell(a)
 	for slices.ContainsFunc(q.Unsent(), func(b alert.Backlog) bool { return len(b.Waiting) > 0 && b.Failure == "" }) {

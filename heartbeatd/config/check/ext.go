@@ -14,9 +14,12 @@ import (
 func (k *checker) alerts() {
 	mail := false
 	for _, l := range k.c.Ext.Alerts {
+		if l.SMTP != "" {
+			continue
+		}
 		if l.Address != "" {
 			if !mail && k.env.Stat != nil && config.MailProgram(func(path string) bool { return k.env.Stat(path).Executable() }) == "" {
-				k.warn(l.Pos, "alert: this node has no "+strings.Join(config.MailPrograms, ", ")+", so no email can be sent", "install a mail server such as postfix, or name an alert program instead of the address")
+				k.warn(l.Pos, "alert: this node has no "+strings.Join(config.MailPrograms, ", ")+", so no email can be sent", "install a mail server such as postfix, add smtp=HOST, or name an alert program instead of the address")
 			}
 			mail = true
 			continue

@@ -1,4 +1,4 @@
-// Package alert delivers alerts by programs and by mail.
+// Package alert delivers alerts by programs, by sendmail and by SMTP.
 //
 // Each alert line has its own queue and goroutine, so a receiver that fails or hangs delays no other. A failed delivery
 // is retried with back-off. Alerts that find no room are counted, and the count is sent in their place.
@@ -48,6 +48,8 @@ type Options struct {
 	}
 	Start func(*exec.Cmd) error
 
+	MailGroup *MailGroup // It is nil if sendmail works on every node.
+
 	Saved []Backlog // This is the result of Unsent before a reload.
 
 	limit, end, retry time.Duration // of one program, of the end, and before the first retry; tests have shorter ones
@@ -94,7 +96,7 @@ func New(o Options) *Queue {
 	q := &Queue{o: o, closing: make(chan struct{})}
 	q.ctx, q.stop = context.WithCancel(context.Background())
 	for _, l := range o.Lines {
-		if l.Address != "" && o.Mail == "" {
+		if l.UsesSendmail() && o.Mail == "" {
 			o.Log.Log(hlog.Warn, fmt.Sprintf("alert %s: this machine has neither sendmail nor mail, so no alert mail can be sent", l.Address))
 		}
 		q.receivers = append(q.receivers, &receiver{q: q, line: l, Backlog: q.inherit(l), more: make(chan struct{}, 1)})
@@ -106,7 +108,7 @@ func New(o Options) *Queue {
 }
 
 func digest(l config.AlertLine) string {
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", l.Address, l.Program, l.Args)))
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", l.Address+l.SMTP, l.Program, l.Args)))
 }
 
 // inherit returns the saved backlog of a line. A new line gets that of a removed one, which it probably corrects.

@@ -26,11 +26,14 @@ const (
 // markName is in the environment of a program and of all that it starts.
 const markName = "HA_alert_run"
 
-// deliver runs the program of the line for one alert.
+// deliver sends the mail or runs the program of the line for one alert.
 func (r *receiver) deliver(a told) error {
 	o, l := r.q.o, r.line
 	path, args, input := l.Program, l.Args, ""
 	if l.Address != "" {
+		if tried, err := r.mailBySMTP(a); tried {
+			return err
+		}
 		if path = o.Mail; path == "" {
 			return errors.New("neither sendmail nor mail is installed")
 		}

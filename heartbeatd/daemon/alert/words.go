@@ -2,8 +2,10 @@ package alert
 
 import (
 	"cmp"
+	"crypto/rand"
 	"fmt"
 	"mime"
+	"mime/quotedprintable"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/wording"
 )
 
 // This file is an alert as a program reads it: in variables of ours, and in those of Pacemaker's agents.
@@ -92,9 +95,9 @@ func crm(a cluster.Alert) []string {
 	return attribute(name, value)
 }
 
-// letter is an alert as a mail: the arguments of the program that sends it, and its input.
-func letter(program, address, node string, a told) (args []string, input string) {
-	subject := strings.Join(strings.Fields(fmt.Sprintf("heartbeat on %s: %s", node, a.Reason)), " ")
+// mailText is an alert as a mail.
+func mailText(node string, a told) (subject, body string) {
+	subject = strings.Join(strings.Fields(fmt.Sprintf("heartbeat on %s: %s", node, a.Reason)), " ")
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n", a.Reason)
 	for _, f := range [][2]string{{"time", a.At.Format(time.RFC1123Z)}, {"sent by", node}, {"event", string(a.Event)}, {"node", a.Node},
@@ -107,10 +110,33 @@ func letter(program, address, node string, a told) (args []string, input string)
 		fmt.Fprintf(&b, "runbook   %s#%s\n", problem.RunbookFile, problem.Of(a.Kind).Runbook)
 	}
 	b.WriteString("\nRun \"hb status\" to see the current cluster status.\n")
+	return subject, b.String()
+}
+
+func mailHeader(address, subject string, at time.Time) string {
+	folded := strings.ReplaceAll(mime.QEncoding.Encode("utf-8", subject), "?= =?", "?=\n =?")
+	return "To: " + address + "\nSubject: " + folded + "\nDate: " + at.Format(time.RFC1123Z) +
+		"\nAuto-Submitted: auto-generated\nMIME-Version: 1.0\nContent-Type: text/plain; charset=UTF-8\n"
+}
+
+// letter returns the arguments of the program that sends an alert as a mail, and its input.
+func letter(program, address, node string, a told) (args []string, input string) {
+	subject, body := mailText(node, a)
 	if filepath.Base(program) != "sendmail" {
-		return []string{"-s", subject, address}, b.String()
+		return []string{"-s", subject, address}, body
 	}
-	head := "To: " + address + "\nSubject: " + mime.QEncoding.Encode("utf-8", subject) + "\nDate: " + a.At.Format(time.RFC1123Z) +
-		"\nAuto-Submitted: auto-generated\nMIME-Version: 1.0\nContent-Type: text/plain; charset=UTF-8\n\n"
-	return []string{"-i", address}, head + b.String()
+	return []string{"-i", address}, mailHeader(address, subject, a.At) + "\n" + body
+}
+
+// smtpLetter adds the headers that sendmail would add. It has no long lines, which a server may refuse.
+func smtpLetter(address, node string, a told) string {
+	const longestSubject = 500
+	subject, body := mailText(node, a)
+	var b strings.Builder
+	b.WriteString(mailHeader(address, wording.Abridge(subject, longestSubject), a.At))
+	fmt.Fprintf(&b, "From: heartbeat <%s>\nMessage-ID: <%s@%s>\nContent-Transfer-Encoding: quoted-printable\n\n", address, rand.Text(), node)
+	w := quotedprintable.NewWriter(&b)
+	_, _ = w.Write([]byte(body)) // A Builder does not fail.
+	_ = w.Close()
+	return b.String()
 }
