@@ -41,6 +41,9 @@ func (a *audit) certificates(s service, configuration []string) (paths []string)
 	if s.is("haproxy") || s.is("dovecot") || s.is("cyrus") { // startFiles does not know their syntax.
 		named = a.pemFiles(s, configuration)
 	}
+	if s.is("haproxy") {
+		named = append(named, a.haproxyTLS(s, configuration).files...)
+	}
 	for _, name := range named {
 		switch target := a.resolve(name).path; {
 		case nodeCertificate.MatchString(target), generatedKey.MatchString(target), services.Within(target, services.Volatile...), strings.ContainsFunc(name+target, unicode.IsControl):
@@ -111,34 +114,16 @@ func (a *audit) pemFiles(s service, configuration []string) (found []string) {
 	for _, file := range a.configFiles(configuration) {
 		for line := range strings.Lines(a.readFor(s, file)) {
 			if aboutTLS.MatchString(line) {
-				found = append(found, a.pemsIn(line)...)
+				found = append(found, a.onlyPEM(pathsIn(withoutComments(line))...)...)
 			}
 		}
 	}
 	return found
 }
 
-// certificateSet matches the options of HAProxy that can name a directory or a list of certificates.
-var certificateSet = regexp.MustCompile(`\s(crt|crt-list)\s+"?(/[^\s"]+)`)
-
-func (a *audit) pemsIn(line string) []string {
-	isNoPEM := func(name string) bool {
+func (a *audit) onlyPEM(names ...string) []string {
+	return slices.DeleteFunc(names, func(name string) bool {
 		text, _ := a.read(name)
 		return !strings.Contains(text, "-----BEGIN ")
-	}
-	line = withoutComments(line)
-	found := slices.DeleteFunc(pathsIn(line), isNoPEM)
-	for _, m := range certificateSet.FindAllStringSubmatch(" "+line, -1) {
-		switch name := path.Clean(m[2]); {
-		case m[1] == "crt-list":
-			list, _ := a.read(name)
-			found = append(found, name)
-			for entry := range strings.Lines(list) {
-				found = append(found, slices.DeleteFunc(pathsIn(entry), isNoPEM)...)
-			}
-		case a.isDir(name):
-			found = append(found, name)
-		}
-	}
-	return found
+	})
 }

@@ -18,21 +18,33 @@ import (
 // TLSSettings are those of a service.
 type TLSSettings struct {
 	Ports map[uint16]bool // The value is false for a port that expects something else first.
-	Names []string        // A web server or a proxy has a certificate for each of these.
+	Names []string        // Clients ask a web server or a proxy for these.
+	Twins []string        // These names have both an RSA and an ECDSA certificate.
+
+	proxied []string // These ports expect the PROXY protocol, whatever their other lines say.
 }
 
-// maxNames bounds TLSSettings.Names. The certificates that expire first count.
-const maxNames = 15
+const (
+	maxNames     = 30         // This bounds TLSSettings.Names.
+	namesPerFile = 3          // So many names of each certificate come before all other names.
+	anyHost      = "hb-check" // This stands for the * of a name.
+	everyPort    = "*"
+)
 
 var (
 	listenLine  = regexp.MustCompile(`(?i)^\s*(?:listen|bind)\s+(?:\S*:)?(\d+)(\s.*|)$`)
 	virtualHost = regexp.MustCompile(`(?is)<VirtualHost\s+\S*:(\d+)[^>]*>(.*?)</VirtualHost>`)
 	engineIsOn  = regexp.MustCompile(`(?im)^\s*SSLEngine\s+on`)
+	proxyIsOn   = regexp.MustCompile(`(?im)^\s*RemoteIPProxyProtocol\s+on`)
+	serverNames = regexp.MustCompile(`(?:^|[;{}\s])server_name\s+([^;]*)|(?im:^\s*Server(?:Name|Alias)[ \t]+(.*))`)
+	// hostName matches a server name that is no regular expression. Apache allows a scheme and a port.
+	hostName = regexp.MustCompile(`^(?:https?://|\.)?((?:\*\.)?[a-z0-9][a-z0-9_.-]*)(?::\d+)?$`)
 )
 
 // TLS reads the configuration of the service.
 func (i Instance) TLS() TLSSettings {
 	a, s, t := i.audit, i.service, TLSSettings{Ports: map[uint16]bool{}}
+	var configured []string
 	switch {
 	case s.is("redis"):
 		conf, _ := a.redisSettings(s)
@@ -42,31 +54,64 @@ func (i Instance) TLS() TLSSettings {
 		base, file := a.webFile(s)
 		_ = a.load(&settings{}, file, func(text string, _ func(name, value string), include func(pattern string)) { // What cannot be read names no port.
 			t.addPorts(text, s.is("apache"))
+			for _, m := range serverNames.FindAllStringSubmatch(withoutComments(text), -1) {
+				configured = append(configured, splitWords(m[1]+m[2])...)
+			}
 			webSyntax(base, webDirective)(text, func(string, string) {}, include)
 		})
 	case s.is("haproxy"):
 		for _, file := range a.configFiles(s.stock.Config) {
 			t.addPorts(a.readFor(s, file), false)
 		}
+		configured = a.haproxyTLS(s, s.stock.Config).names
 	default:
 		return t
 	}
-	for _, c := range a.serviceCertificates(s) {
-		if len(c.DNSNames) > 0 && len(t.Names) < maxNames {
-			t.Names = append(t.Names, strings.Replace(c.DNSNames[0], "*", "www", 1))
-		}
-	}
+	t.chooseNames(hostNames(configured), a.serviceCertificates(s))
 	return t
 }
 
-func (t TLSSettings) set(number string, speaks bool) {
+// hostNames returns a name that a client could send for each of the patterns that allow it.
+func hostNames(patterns []string) (names []string) {
+	for _, pattern := range patterns {
+		if m := hostName.FindStringSubmatch(strings.ToLower(pattern)); m != nil {
+			names = append(names, strings.Replace(m[1], "*", anyHost, 1))
+		}
+	}
+	return names
+}
+
+// chooseNames prefers the names of the certificates that expire first. nginx and Apache choose a certificate by the
+// configured name, and HAProxy by the names in the certificates.
+func (t *TLSSettings) chooseNames(configured []string, files []CertificateFile) {
+	var first, own []string
+	for _, c := range files {
+		covered := slices.DeleteFunc(slices.Clone(configured), func(name string) bool { return c.VerifyHostname(name) != nil })
+		covered, own = append(covered, hostNames(c.DNSNames)...), append(own, hostNames(c.DNSNames)...)
+		first = append(first, covered[:min(len(covered), namesPerFile)]...)
+	}
+	for _, name := range slices.Concat(first, configured, own) {
+		if len(t.Names) == maxNames || slices.Contains(t.Names, name) {
+			continue
+		}
+		t.Names = append(t.Names, name)
+		has := func(key x509.PublicKeyAlgorithm) bool {
+			return slices.ContainsFunc(files, func(c CertificateFile) bool { return c.PublicKeyAlgorithm == key && c.VerifyHostname(name) == nil })
+		}
+		if has(x509.RSA) && has(x509.ECDSA) {
+			t.Twins = append(t.Twins, name)
+		}
+	}
+}
+
+func (t *TLSSettings) set(number string, speaks bool) {
 	if port, err := strconv.ParseUint(number, 10, 16); err == nil && port > 0 {
 		t.Ports[uint16(port)] = speaks
 	}
 }
 
 // addPorts reads a file of nginx, HAProxy or Apache. A further line for a port need not repeat ssl.
-func (t TLSSettings) addPorts(text string, apache bool) {
+func (t *TLSSettings) addPorts(text string, apache bool) {
 	text = withoutComments(text)
 	for statement := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(";{}\n", c) }) {
 		m := listenLine.FindStringSubmatch(statement)
@@ -77,7 +122,7 @@ func (t TLSSettings) addPorts(text string, apache bool) {
 		port, _ := strconv.ParseUint(m[1], 10, 16)
 		switch {
 		case slices.Contains(options, "proxy_protocol"), slices.Contains(options, "accept-proxy"):
-			t.set(m[1], false)
+			t.proxied = append(t.proxied, m[1])
 		case slices.Contains(options, "ssl"), slices.Contains(options, "https"):
 			t.set(m[1], true)
 		case !apache && !slices.Contains(options, "quic"):
@@ -87,6 +132,20 @@ func (t TLSSettings) addPorts(text string, apache bool) {
 	for _, m := range virtualHost.FindAllStringSubmatch(text, -1) {
 		if engineIsOn.MatchString(m[2]) {
 			t.set(m[1], true)
+		}
+		if proxyIsOn.MatchString(m[2]) {
+			t.proxied = append(t.proxied, m[1])
+		}
+	}
+	if proxyIsOn.MatchString(virtualHost.ReplaceAllString(text, "")) {
+		t.proxied = append(t.proxied, everyPort)
+	}
+	for _, port := range t.proxied {
+		t.set(port, false)
+	}
+	if slices.Contains(t.proxied, everyPort) {
+		for port := range t.Ports {
+			t.Ports[port] = false
 		}
 	}
 }

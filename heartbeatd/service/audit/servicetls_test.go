@@ -32,6 +32,9 @@ var tlsPorts = []struct{ word, file, text, want string }{
 	{"apache2", "/etc/apache2/apache2.conf", "Listen 80\nListen 9443 https\n<VirtualHost *:8443>\n SSLEngine on\n</VirtualHost>\n<VirtualHost *:81>\n</VirtualHost>", "map[8443:true 9443:true]"},
 	{"haproxy", "/etc/haproxy/haproxy.cfg", "frontend a\n bind :443\n bind 192.0.2.10:444 ssl crt /x\n", "map[443:false 444:true]"},
 	{"haproxy", "/etc/haproxy/haproxy.cfg", "frontend a\n bind :80# ssl\n bind :443 name a\\#b ssl#1\n", "map[80:false 443:true]"},
+	{"nginx", "/etc/nginx/nginx.conf", "server { listen 443 ssl proxy_protocol; } server { listen 443 ssl; }", "map[443:false]"},
+	{"apache2", "/etc/apache2/apache2.conf", "Listen 8443 https\n<VirtualHost *:443>\n RemoteIPProxyProtocol On\n SSLEngine on\n</VirtualHost>", "map[443:false 8443:true]"},
+	{"apache2", "/etc/apache2/apache2.conf", "RemoteIPProxyProtocol On\n<VirtualHost *:443>\n SSLEngine on\n</VirtualHost>", "map[443:false]"},
 	{"redis-server", "/etc/redis/redis.conf", "port 6379\ntls-port 6380\n", "map[6380:true]"},
 }
 
@@ -39,6 +42,19 @@ func TestTLSPorts(t *testing.T) {
 	for _, c := range tlsPorts {
 		h, _ := scenario{haresources: onMirror, files: tree{c.file: c.text}}.host(t)
 		if got := fmt.Sprint(h.Instance(c.word).TLS().Ports); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.word, got, c.want)
+		}
+	}
+}
+
+func TestServerNames(t *testing.T) {
+	for _, c := range []struct{ word, file, text, want string }{
+		{"nginx", "/etc/nginx/nginx.conf", "server { server_name A.example\n .b.example *.c.example ~^d _ \"\"; proxy_ssl_server_name on; } # server_name e;",
+			"[a.example b.example hb-check.c.example]"},
+		{"apache2", "/etc/apache2/apache2.conf", "ServerName https://a.example:443\n serveralias b.example c.example\n", "[a.example b.example c.example]"},
+	} {
+		h, _ := scenario{haresources: onMirror, files: tree{c.file: c.text}}.host(t)
+		if got := fmt.Sprint(h.Instance(c.word).TLS().Names); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.word, got, c.want)
 		}
 	}

@@ -31,7 +31,7 @@ import (
 const (
 	handshakeLimit = 3 * time.Second
 	allHandshakes  = 15 * time.Second
-	maxHandshakes  = 64
+	maxHandshakes  = 128
 )
 
 // assignedPorts are those that IANA has assigned to protocols inside TLS.
@@ -52,7 +52,20 @@ type Certificate struct {
 	Port        uint16
 	Name        string
 	From, Until time.Time
-	File        string // This is set for the second kind.
+	File        string // This is set for the second kind. Its port may be unknown, and is then 0.
+}
+
+// sighting is a presented certificate with the type of its key.
+type sighting struct {
+	Certificate
+	key x509.PublicKeyAlgorithm
+}
+
+// twinSuites select the RSA and the ECDSA certificate of a name. They need TLS 1.2, because crypto/tls has no setting for
+// the signature algorithms of TLS 1.3.
+var twinSuites = [][]uint16{
+	{tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384, tls.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256},
+	{tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256},
 }
 
 // Presented lists them, without those that a package or a server has generated for itself.
@@ -76,7 +89,8 @@ func Certificates(ctx context.Context, host *audit.Host, q TLSQuery) (found Pres
 	ctx, cancel := context.WithTimeout(ctx, allHandshakes)
 	defer cancel()
 	var all []handshake
-	others := q.Others
+	var seen []sighting
+	others, ports := q.Others, make([][]netip.AddrPort, len(q.Services))
 	for i, pids := range writes.Processes(ctx, q.Services) {
 		inodes := map[string]bool{}
 		for _, pid := range pids {
@@ -84,6 +98,7 @@ func Certificates(ctx context.Context, host *audit.Host, q TLSQuery) (found Pres
 			maps.Copy(inodes, own)
 		}
 		listeners := sockets.TCP(inodes)
+		ports[i] = listeners
 		all = append(all, q.handshakes(host, q.Services[i].Word, listeners)...)
 		others = slices.DeleteFunc(others, func(at netip.AddrPort) bool { return slices.Contains(listeners, at) })
 	}
@@ -97,29 +112,55 @@ func Certificates(ctx context.Context, host *audit.Host, q TLSQuery) (found Pres
 		// Beyond the issuer, a chain may have an expired link to an old root, which clients do not need.
 		for _, c := range chain[:min(len(chain), 2)] {
 			cert := Certificate{Port: h.port, Name: nameOf(c), From: c.NotBefore, Until: c.NotAfter}
-			if !slices.Contains(found.List, cert) && (c == chain[0] || slices.Equal(c.RawSubject, chain[0].RawIssuer)) {
+			if c != chain[0] && !slices.Equal(c.RawSubject, chain[0].RawIssuer) {
+				continue
+			}
+			if seen = append(seen, sighting{cert, c.PublicKeyAlgorithm}); !slices.Contains(found.List, cert) {
 				found.List = append(found.List, cert)
 			}
 		}
 	}
-	for _, s := range q.Services {
-		if s.Word != "" && len(found.List) > 0 {
-			found.List = append(found.List, q.predecessors(found.List, host.Instance(s.Word).CertificateFiles())...)
+	for i, s := range q.Services {
+		if s.Word == "" || len(ports[i]) == 0 {
+			continue
+		}
+		for _, c := range q.unseen(seen, host.Instance(s.Word).CertificateFiles(), time.Now()) {
+			if c.Port != 0 || !slices.ContainsFunc(ports[i], q.excludes) { // It may belong to the excluded port.
+				found.List = append(found.List, c)
+			}
 		}
 	}
 	return found
 }
 
-// predecessors returns the files that hold an older certificate for a name than the one that is presented, as they do after a
-// rollback or a restore. The next start or failover would load them.
-func (q TLSQuery) predecessors(presented []Certificate, files []audit.CertificateFile) (list []Certificate) {
+func (q TLSQuery) excludes(at netip.AddrPort) bool {
+	return slices.ContainsFunc(q.Exclude, func(w string) bool { return strings.TrimPrefix(w, "tls:") == fmt.Sprint(at.Port()) })
+}
+
+// unseen returns the configured certificates that matter although no handshake has shown them:
+//   - one that is older than the presented one, as after a rollback. The next start or failover would load it.
+//   - the twin of a presented one, with another type of key. Other clients get it from the same port.
+//   - any other that has expired. Clients may get it with a name, or at a port, that was not asked.
+func (q TLSQuery) unseen(seen []sighting, files []audit.CertificateFile, now time.Time) (list []Certificate) {
 	for _, f := range files {
-		old := Certificate{Name: nameOf(f.Certificate), From: f.NotBefore, Until: f.NotAfter, File: f.File}
-		i := slices.IndexFunc(presented, func(c Certificate) bool { return c.File == "" && c.Name == old.Name && c.Until.After(old.Until) })
-		if i >= 0 && !services.Within(f.File, q.Exclude...) {
-			old.Port = presented[i].Port
-			list = append(list, old)
+		c := Certificate{Name: nameOf(f.Certificate), From: f.NotBefore, Until: f.NotAfter, File: f.File}
+		hasTwin := slices.ContainsFunc(files, func(o audit.CertificateFile) bool {
+			return nameOf(o.Certificate) == c.Name && o.PublicKeyAlgorithm != f.PublicKeyAlgorithm
+		})
+		named := slices.DeleteFunc(slices.Clone(seen), func(s sighting) bool { return s.Name != c.Name })
+		versions := slices.DeleteFunc(slices.Clone(named), func(s sighting) bool { return hasTwin && s.key != f.PublicKeyAlgorithm })
+		isAuthority := f.IsCA && len(f.DNSNames)+len(f.IPAddresses) == 0
+		switch {
+		case services.Within(f.File, q.Exclude...), slices.ContainsFunc(versions, func(s sighting) bool { return !s.Until.After(c.Until) }):
+			continue
+		case len(versions) > 0:
+			c.Port = versions[0].Port
+		case len(named) > 0:
+			c.Port, c.File = named[0].Port, ""
+		case isAuthority, now.Before(c.Until):
+			continue
 		}
+		list = append(list, c)
 	}
 	return list
 }
@@ -149,12 +190,11 @@ func (q TLSQuery) handshakes(host *audit.Host, word string, listeners []netip.Ad
 	if in.Row != nil {
 		settings, kind, conf = in.TLS(), in.Row.Name, tlsConfig(in)
 	}
-	listeners = slices.DeleteFunc(slices.Clone(listeners), func(at netip.AddrPort) bool {
-		return slices.ContainsFunc(q.Exclude, func(w string) bool { return strings.TrimPrefix(w, "tls:") == fmt.Sprint(at.Port()) })
-	})
+	listeners = slices.DeleteFunc(slices.Clone(listeners), q.excludes)
 	if kind == "mariadb" {
 		return mysqlHandshake(host, in, listeners, conf, memoOf(q.RunDir, word)+loginMemo)
 	}
+	var twins []handshake // They come last, so that maxHandshakes drops them first.
 	for _, at := range q.addresses(listeners) {
 		h := handshake{Endpoint: sockets.Endpoint{Network: "tcp", Address: at.String()}, port: at.Port()}
 		monitored, isMail := q.monitoredNames(at.Port()), kind == "dovecot" || kind == "cyrus"
@@ -173,8 +213,15 @@ func (q TLSQuery) handshakes(host *audit.Host, word string, listeners []netip.Ad
 			h.conf.ServerName = name
 			list = append(list, h)
 		}
+		for _, name := range settings.Twins {
+			for _, suites := range twinSuites {
+				h.conf = conf.Clone()
+				h.conf.ServerName, h.conf.MaxVersion, h.conf.CipherSuites = name, tls.VersionTLS12, suites
+				twins = append(twins, h)
+			}
+		}
 	}
-	return list
+	return append(list, twins...)
 }
 
 // monitoredNames returns the hosts of the https URLs with a port.

@@ -91,7 +91,7 @@ func TestOlderFileOfAPresentedCertificate(t *testing.T) {
 		return audit.CertificateFile{File: path, Certificate: &x509.Certificate{DNSNames: []string{name}, NotAfter: time.Unix(until, 0)}}
 	}
 	files := []audit.CertificateFile{file("/old", "shop", 100), file("/loaded", "shop", 200), file("/renewed", "shop", 300), file("/ca", "root", 100), file("/excluded/old", "shop", 100)}
-	got := TLSQuery{Exclude: []string{"/excluded"}}.predecessors([]Certificate{{Port: 443, Name: "shop", Until: time.Unix(200, 0)}}, files)
+	got := TLSQuery{Exclude: []string{"/excluded"}}.unseen([]sighting{{Certificate: Certificate{Port: 443, Name: "shop", Until: time.Unix(200, 0)}}}, files, time.Unix(50, 0))
 	if len(got) != 1 || got[0].File != "/old" || got[0].Port != 443 {
 		t.Errorf("got %+v, want only /old for port 443", got)
 	}

@@ -41,13 +41,16 @@ func (c Certificates) judge(t *Tracker, p *Probe) (f finding) {
 		case t.now.Before(services.RenewalDue(cert.From, cert.Until)):
 			continue
 		}
-		presents, names := "presents", "it is issued to "+cert.Name
-		if cert.File != "" { // Clients are still served.
-			kind, presents, names = KindExpiring, "would present after a restart", "it is in "+cert.File+", but a newer one is loaded"
+		presents, names := fmt.Sprint("presents on port ", cert.Port), "it is issued to "+cert.Name
+		switch {
+		case cert.File != "" && cert.Port == 0:
+			kind, presents, names = KindExpiring, "is configured with", "it is in "+cert.File+", and clients may get it"
+		case cert.File != "": // Clients are still served.
+			kind, presents, names = KindExpiring, fmt.Sprint("would present after a restart on port ", cert.Port), "it is in "+cert.File+", but a newer one is loaded"
 		}
 		if f.kind == "" || kind == KindExpired && f.kind != kind || kind == f.kind && at.Before(first) {
-			first, f = at, finding{kind: kind, names: names, text: fmt.Sprintf("the TLS certificate that group %s %s on port %d %s %s UTC",
-				t.groups[p.Group].Label(), presents, cert.Port, when, at.UTC().Format("2006-01-02 15:04"))}
+			first, f = at, finding{kind: kind, names: names, text: fmt.Sprintf("the TLS certificate that group %s %s %s %s UTC",
+				t.groups[p.Group].Label(), presents, when, at.UTC().Format("2006-01-02 15:04"))}
 		}
 	}
 	if f.kind == "" && c.Partly { // Nothing shows that it has been renewed.
