@@ -44,6 +44,7 @@ type MediumStatus struct {
 //	reload            as SIGHUP, but a refusal is the reply
 //	refresh           the state of the mirrors is read again
 //	obstacles         why this standby could not start a group now, by its key
+//	certificates      what the TLS ports of the groups on this node present now
 //	yield-drill       an automatic standby drill ends, unless the caller is that drill
 //	read-drills       the results of the standby drills are read
 //	plan [DIR]        what a reload would do, with the files in DIR if that is given
@@ -136,6 +137,12 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		return nil, d.loop.Do(ctx, func() error { return nil }) // The loop takes the new state before the next request.
 	case "obstacles":
 		return public(d.secrets, d.monitors.Obstacles(ctx)), nil
+	case "certificates":
+		v, err := d.freshView(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return d.proofs.Certificates(ctx, v), nil
 	case "yield-drill":
 		d.drills.Schedule().Yield(ctx, p.PID)
 		return nil, nil

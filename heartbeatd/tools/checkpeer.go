@@ -266,7 +266,7 @@ func ownFindings(there *remote.Facts, name string, found config.Findings) (fs co
 }
 
 // topicsOfOneNode are the places of the advice that may apply to the peer alone.
-var topicsOfOneNode = []string{daemonsTopic, addressesTopic, config.FaultsTopic}
+var topicsOfOneNode = []string{daemonsTopic, addressesTopic, certificatesTopic, config.FaultsTopic}
 
 // unprovenFrom are devices that the daemon of the other node never saw working.
 func unprovenFrom(there *remote.Facts, name string) (fs config.Findings) {

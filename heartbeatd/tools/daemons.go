@@ -110,7 +110,7 @@ func withRestarts(line []byte, list []pendingRestart) []byte {
 // daemonFindings is hb_check's advice about the daemons of a node.
 func daemonFindings(node, socket string, daemons []running.Daemon) (found config.Findings) {
 	v, _ := ctl.View(context.Background(), socket)
-	found = append(silenceFindings(v), versionFindings(v)...)
+	found = slices.Concat(silenceFindings(v), versionFindings(v), certificateFindings(node, socket, time.Now()))
 	for _, r := range withRemedies(pendingRestarts(daemons), v) {
 		found = append(found, pairFinding(config.Info, daemonsTopic, r.text(node), r.Remedy)...)
 	}

@@ -66,7 +66,7 @@ func (h *Host) Probe(ctx context.Context, t proof.Target) proof.Result {
 	case t.Aspect == proof.OfRoutes:
 		return routes(h.plan.Groups[t.Group].VIPs)
 	case t.Aspect == proof.OfCertificates:
-		return h.certificates(ctx, t.Group)
+		return h.certificates(ctx, t.Group, &h.observers[t.Group].ports)
 	case t.Aspect == proof.OfDatabases:
 		return h.databases(ctx, t.Group)
 	case t.Aspect == proof.OfSoftware:

@@ -31,7 +31,7 @@ const (
 
 // observer belongs to one group. Its flags are set while a child runs.
 type observer struct {
-	files, links, ports, versions, owners atomic.Bool
+	files, links, ports, portsNow, versions, owners atomic.Bool
 
 	closed closeWatch
 
@@ -173,7 +173,12 @@ func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
 	return d
 }
 
-func (h *Host) certificates(ctx context.Context, group int) proof.Certificates {
+// CertificatesNow asks the ports of a group without disturbing its periodic probe.
+func (h *Host) CertificatesNow(ctx context.Context, group int) proof.Certificates {
+	return h.certificates(ctx, group, &h.observers[group].portsNow)
+}
+
+func (h *Host) certificates(ctx context.Context, group int, busy *atomic.Bool) proof.Certificates {
 	list, err := h.writers(ctx, group)
 	query := hbservice.TLSQuery{Services: list, VIPs: h.plan.Groups[group].VIPs, URLs: h.URLs[group], Exclude: h.plan.Exclude, RunDir: h.RunDir}
 	for _, l := range h.listeners(ctx, group).List { // These include the ports of containers.
@@ -183,7 +188,7 @@ func (h *Host) certificates(ctx context.Context, group int) proof.Certificates {
 	}
 	var found hbservice.Presented
 	if err == nil {
-		_, err = h.observe(ctx, &h.observers[group].ports, request{Ports: &query, ConfDir: h.ConfDir}, &found)
+		_, err = h.observe(ctx, busy, request{Ports: &query, ConfDir: h.ConfDir}, &found)
 	}
 	c := proof.Certificates{Partly: err != nil || found.Partly}
 	for _, cert := range found.List {
