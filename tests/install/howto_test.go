@@ -49,7 +49,7 @@ const (
 var (
 	withWitness    = machines.SiteOptions{Witness: true}
 	containerParts = []string{prepared, "containers#Install the engine", "test/containers#Image", "containers#Prepare the project#Create the cluster",
-		"test/containers#Failover", "containers#Change the project"}
+		"test/containers#Drill#Failover", "containers#Change the project"}
 	guestParts = []string{prepared, "virtual-machines#Create the cluster", "test/virtual-machines#Before", "virtual-machines#Add the guest",
 		"test/virtual-machines#Switchover and power cut", "virtual-machines#Change the guest"}
 )
@@ -69,6 +69,7 @@ var recipes = []recipe{
 	{page: "web-application", parts: []string{prepared, "web-application#Install the application#Create the cluster", "test/web-application#Surroundings",
 		"web-application#Test it#Change one part#Add a part, and renew the certificate#Keep a cron job", "test/web-application#Failover"}, site: withWitness},
 	{page: "cyrus", parts: []string{prepared, "mariadb#Create the cluster", "cyrus", "test/cyrus"}, site: machines.SiteOptions{SpareDisks: true}},
+	{page: "mail-server", parts: []string{"install#Set up ssh", "test/mail-server", witnessStep, "mail-server"}, site: withWitness},
 	{page: "containers", parts: containerParts},
 	{page: "virtual-machines", parts: guestParts, surroundings: libvirtHosts},
 	{page: "load-balancer", parts: []string{"install#Set up ssh", "load-balancer", "test/load-balancer"}, surroundings: webServers},
