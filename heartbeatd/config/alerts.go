@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"net"
 	"net/netip"
 	"regexp"
 	"strconv"
@@ -90,10 +89,11 @@ var smtpHostName = regexp.MustCompile(`^[a-z0-9]([a-z0-9_.-]*[a-z0-9.])?$`)
 
 // smtpServer reads HOST[:PORT], and returns HOST:PORT.
 func smtpServer(s string) (server, wrong, remedy string) {
-	host, port, err := net.SplitHostPort(s)
-	if err != nil {
-		host, port = strings.TrimSuffix(strings.TrimPrefix(s, "["), "]"), SMTPPort
+	host, port := s, SMTPPort
+	if before, after, found := strings.CutLast(s, ":"); found && (strings.HasSuffix(before, "]") || !strings.Contains(before, ":")) {
+		host, port = before, after
 	}
+	host = strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
 	ip, _ := netip.ParseAddr(host)
 	isIP := ip.IsValid() && ip.Zone() == ""
 	isName := smtpHostName.MatchString(host) && strings.Trim(host, "0123456789.") != ""
@@ -102,8 +102,10 @@ func smtpServer(s string) (server, wrong, remedy string) {
 		return "", fmt.Sprintf("%q is not a valid mail server", s), "write smtp=HOST or smtp=HOST:PORT, as in smtp=mail.example.org or smtp=[2001:db8::25]:2525"
 	case number == 465:
 		return "", "port 465 begins with TLS, and only STARTTLS is supported", "name a port that takes mail without a login, such as 25"
+	case ip.Is6():
+		host = "[" + host + "]"
 	}
-	return net.JoinHostPort(host, port), "", ""
+	return host + ":" + port, "", ""
 }
 
 // addressSigns may stand in the name of a mailbox, beside letters and digits.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/catalog/services"
+	known "example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/ctl"
 )
@@ -30,7 +30,7 @@ func certificateFindings(node, socket string, now time.Time) (found config.Findi
 				when, at = "is valid only from", c.From
 			case now.After(c.Until):
 				when = "has expired on"
-			case now.Before(services.RenewalDue(c.From, c.Until)):
+			case now.Before(known.RenewalDue(c.From, c.Until)):
 				continue
 			}
 			found = append(found, pairFinding(config.Warn, certificatesTopic,

@@ -88,7 +88,7 @@ func (a *Answers) correctedLayout(word string) services.Layout {
 // checkCorrections also refuses to copy a file that names this node, because the peer would then use that name or address.
 func (a *Answers) checkCorrections() error {
 	if a.Corrections.Check != "" && a.corrected() == "" {
-		return errors.New("--check needs a service; name one, or omit the option")
+		return errors.New("--monitor needs a service; name one, or omit the option")
 	}
 	var files, lines []string
 	for _, word := range a.Services {

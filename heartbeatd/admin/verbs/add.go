@@ -29,7 +29,7 @@ A socket, timer or path unit that starts a service joins the group. The other gr
     hb add mariadb --disk=/dev/sdc --vip=192.0.2.20/24
 
 It finds the data, the files, the accounts and the ports of a service from its package, its unit and its processes, so the service should be running.
-The plan shows them, and DISK:DIR, --same, --per-node and --check correct them. See DISCOVERY in hb_service(8).
+The plan shows them, and DISK:DIR, --same, --per-node and --monitor correct them. See DISCOVERY in hb_service(8).
 A file that has the name or an address of this node needs --same or --per-node. A unit that each node needs, such as ssh or cron, is refused.
 Without a service, --name and --disk make a group that only mirrors a directory.
 
@@ -64,7 +64,7 @@ Repeat the command, or go back to the original data with "hb remove SERVICE".`,
 	Options: getopt.Table{
 		{Name: "disk", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"},
 		{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE"},
-		sizeOption, nameOption, fstypeOption, syncOption, asyncOption, localOption, sameOption, ownOption, checkOption,
+		sizeOption, nameOption, fstypeOption, syncOption, asyncOption, localOption, sameOption, ownOption, monitorOption,
 		{Name: "from", Value: "NODE", Help: "the node that has the data"},
 		{Name: "replication", Value: "NODE=IP", Help: "a node's address for the mirror\n(default: the first mirror's, or the only network)"},
 		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
@@ -264,7 +264,7 @@ func (c *call) readCorrections(r *groupRequest, conf *config.Config) error {
 	for _, o := range []struct {
 		name string
 		take func(string) error
-	}{{"same", r.Corrections.AddSame}, {"per-node", r.Corrections.AddPerNode}, {"check", r.Corrections.SetCheck}} {
+	}{{"same", r.Corrections.AddSame}, {"per-node", r.Corrections.AddPerNode}, {"monitor", r.Corrections.SetCheck}} {
 		for _, value := range c.options[o.name] {
 			if err := o.take(value); err != nil {
 				return usageError("--%s: %v", o.name, err)

@@ -116,6 +116,9 @@ func (r groupRequest) continuing(old *addition) groupRequest {
 	r.Corrections = setup.Corrections{Same: slices.Concat(old.Corrections.Same, r.Corrections.Same), PerNode: slices.Concat(old.Corrections.PerNode, r.Corrections.PerNode),
 		Check: cmp.Or(r.Corrections.Check, old.Corrections.Check)}
 	examine := r.Layout
+	if examine == nil {
+		examine = services.StockLayout
+	}
 	r.Layout = func(word string) services.Layout {
 		l := examine(word)
 		if first, found := old.Found[word]; found && l.Monitor == "" {

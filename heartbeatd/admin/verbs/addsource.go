@@ -73,7 +73,7 @@ func doubtSource(s *storage.State) error {
 // addOn lets a peer run the verb. It runs to its end there even if this process is killed.
 func (c *call) addOn(ctx context.Context, node string) error {
 	words := []string{"add", "--from=" + node}
-	for _, name := range []string{"disk", "size", "vip", "replication", "overwrite", "name", "fstype", "unmirrored", "same", "per-node", "check"} {
+	for _, name := range []string{"disk", "size", "vip", "replication", "overwrite", "name", "fstype", "unmirrored", "same", "per-node", "monitor"} {
 		for _, value := range c.options[name] {
 			words = append(words, "--"+name+"="+value)
 		}

@@ -23,15 +23,15 @@ var initVerb = verb{Name: "init", Summary: "create a cluster of one or more serv
 
 // hb add has these options too.
 var (
-	nameOption   = getopt.Row{Name: "name", Value: "GROUP", Help: "the group's name (default: after its service)"}
-	fstypeOption = getopt.Row{Name: "fstype", Value: "ext4|xfs", Help: "the mirror's file system (default: ext4)"}
-	syncOption   = getopt.Row{Name: "sync", Help: "mount it with sync, which also slows databases"}
-	asyncOption  = getopt.Row{Name: "async", Help: "accept that a crash loses unsynced writes"}
-	sizeOption   = getopt.Row{Name: "size", Value: "SIZE", Help: "keep the mirror in a new file of SIZE, such as 10G"}
-	localOption  = getopt.Row{Name: "unmirrored", Value: "DIR", Help: "accept that the data in DIR does not fail over"}
-	sameOption   = getopt.Row{Name: "same", Value: "PATH", Help: "also copy and compare PATH, even if it names this node"}
-	ownOption    = getopt.Row{Name: "per-node", Value: "PATH", Help: "neither copy nor compare PATH"}
-	checkOption  = getopt.Row{Name: "check", Value: "CHECK", Help: "the health check of the last service, or none"}
+	nameOption    = getopt.Row{Name: "name", Value: "GROUP", Help: "the group's name (default: after its service)"}
+	fstypeOption  = getopt.Row{Name: "fstype", Value: "ext4|xfs", Help: "the mirror's file system (default: ext4)"}
+	syncOption    = getopt.Row{Name: "sync", Help: "mount it with sync, which also slows databases"}
+	asyncOption   = getopt.Row{Name: "async", Help: "accept that a crash loses unsynced writes"}
+	sizeOption    = getopt.Row{Name: "size", Value: "SIZE", Help: "keep the mirror in a new file of SIZE, such as 10G"}
+	localOption   = getopt.Row{Name: "unmirrored", Value: "DIR", Help: "accept that the data in DIR does not fail over"}
+	sameOption    = getopt.Row{Name: "same", Value: "PATH", Help: "also copy and compare PATH, even if it names this node"}
+	ownOption     = getopt.Row{Name: "per-node", Value: "PATH", Help: "neither copy nor compare PATH"}
+	monitorOption = getopt.Row{Name: "monitor", Value: "CHECK", Help: "the health check of the last service, or none"}
 )
 
 // answerOptions describe the cluster. They are taken in this order, because each may refer to those before it.
@@ -45,7 +45,7 @@ var answerOptions = []struct {
 	{localOption, (*setup.Answers).AddLocal},
 	{sameOption, (*setup.Answers).AddSame},
 	{ownOption, (*setup.Answers).AddPerNode},
-	{checkOption, (*setup.Answers).SetCheck},
+	{monitorOption, (*setup.Answers).SetCheck},
 	{getopt.Row{Name: "drbd", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"}, (*setup.Answers).SetDisk},
 	{sizeOption, (*setup.Answers).SetSize},
 	{nameOption, (*setup.Answers).SetName},
