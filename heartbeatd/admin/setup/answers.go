@@ -354,7 +354,7 @@ var systemDirs = []string{
 func (a *Answers) SetDisk(s string) error {
 	disk, mount := s, a.DataDir()
 	if mount == "" && path.IsAbs(s) && len(a.Services) > 0 && (!strings.Contains(s, ":") || strings.HasPrefix(s, "/dev/disk/") && !strings.Contains(s, ":/")) {
-		return fmt.Errorf("the data directories of %s are unknown; check its spelling, start it so that they can be observed, or name them after the disk, as in --disk=%s:/srv/data", a.Services[len(a.Services)-1], s)
+		return fmt.Errorf("the data directories of %s are unknown; check its spelling, start it so that they can be observed, or name them after the disk, as in --disk=%s:/srv/data; a service without data needs neither --disk nor --size", a.Services[len(a.Services)-1], s)
 	}
 	if i := strings.Index(s, ":/"); i >= 0 { // The names in /dev/disk/by-path contain colons.
 		disk, mount = s[:i], s[i+1:]

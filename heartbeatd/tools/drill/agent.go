@@ -28,6 +28,8 @@ import (
 const (
 	// checkPause precedes the checks, so that a service which exits right after its start does not pass.
 	checkPause = time.Second
+	// restartPause replaces it for a unit without ports, which looks active for as long as systemd restarts it.
+	restartPause = 5 * time.Second
 	// outputLines is how much of a script's output, and of the journal, is shown after a failure.
 	outputLines = 25
 	// shortGrace is the grace time of hb_service and of the status of a unit. Neither reports a recovery as a failure.
@@ -106,7 +108,11 @@ func (a agent) startAll(ctx context.Context, steps []step) (started []step, ok b
 
 func (a agent) checkAll(ctx context.Context, started []step) bool {
 	since, unknown := time.Now(), false // A service that still recovers may not listen yet.
-	pace.Sleep(ctx, checkPause)
+	if len(a.job.OwnerSockets) == 0 && a.job.Sandbox.Cgroup != "" {
+		pace.Sleep(ctx, restartPause)
+	} else {
+		pace.Sleep(ctx, checkPause)
+	}
 	for _, s := range started {
 		what := "monitor of "
 		if len(s.Monitors) == 0 {
