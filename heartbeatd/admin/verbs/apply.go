@@ -66,9 +66,12 @@ It refuses to take back a verb that has done more than edit files, such as "hb a
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, change.Undo(ctx, c.Session)) },
 }
 
-// conclude prints the status after a verb has succeeded. It returns err.
+// conclude prints the status after a verb has succeeded, which includes that the groups work.
 func (c *call) conclude(ctx context.Context, err error) error {
 	if err != nil || c.Preview {
+		return err
+	}
+	if err := c.requireWorking(ctx); err != nil {
 		return err
 	}
 	v, err := c.status(ctx)

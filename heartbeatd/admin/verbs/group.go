@@ -158,6 +158,9 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 		return err
 	}
 	edited.Show()
+	if !stopped {
+		c.expected.answerFor(v, g)
+	}
 	steps := edited.Steps()
 	switch {
 	case down != nil:
@@ -344,5 +347,6 @@ func (c *call) restart(ctx context.Context) error {
 	if now, _ := groupIn(v, g); now.State != "running" {
 		return fmt.Errorf(`group %s is not running; use "hb start %[1]s"`, g.Label())
 	}
+	c.expected.answerFor(v, g)
 	return c.timed(ctx, c.restartStep(v, g), c.awaitGroup(g.Owner, g, "is healthy", isHealthy))
 }

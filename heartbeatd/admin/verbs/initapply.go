@@ -65,7 +65,8 @@ func (i *initializing) bringUp(ctx context.Context, r *initRecord, list initFile
 	}
 	i.summarize(ctx, s.Job)
 	finishGroups(ctx, i.Session, "")
-	return nil
+	i.expected = expectations{}
+	return i.requireWorking(ctx)
 }
 
 func (i *initializing) cluster(ctx context.Context, r *initRecord, s *storage.State, list initFiles) *provision.Cluster {

@@ -37,6 +37,8 @@ type call struct {
 	Args    []string
 	network host.Network
 	options map[string][]string // by long name
+
+	expected expectations // It is nil unless the verb changes the cluster, and its result is still to be judged.
 }
 
 func (c *call) has(option string) bool { return len(c.options[option]) > 0 }
@@ -186,10 +188,14 @@ func (p Program) run(ctx context.Context, v verb, args []string) error {
 		c.LeaveOutFenced()
 	}
 	if err == nil && v.Access == changesCluster && !o.Preview {
-		err = c.Lock(ctx)
+		if err = c.Lock(ctx); err == nil {
+			c.noteGroups(ctx)
+		}
 	}
 	if err == nil {
-		err = v.Run(ctx, c)
+		if err = v.Run(ctx, c); err == nil {
+			err = c.requireWorking(ctx)
+		}
 		c.End(ctx, err)
 	}
 	if err != nil && ctx.Err() != nil && !errors.Is(err, errDrillInterrupted) {
@@ -204,6 +210,7 @@ func (c *call) relay(ctx context.Context, node string, args []string) error {
 	if err := c.RequireHeartbeatd(ctx, "this verb", node); err != nil {
 		return err
 	}
+	c.expected = nil // The peer judges the result.
 	code, err := c.On(node).RunVerb(ctx, args, func(line string) { c.Printf("%s", line) })
 	if ctx.Err() != nil {
 		c.Printf("The command continues on %s.", node)

@@ -20,7 +20,7 @@ import (
 
 var moveVerb = verb{
 	Name: "move", Operands: "GROUP [NODE]", Summary: "switch a group over to another node",
-	Details: `This verb switches the group over to NODE, by default to the standby, and waits until its health checks pass there.
+	Details: `This verb switches the group over to NODE, by default to the standby, and waits until its health checks pass there, and clients can reach it.
 After an interrupted "hb move", the default is that command's target, so that a repetition does not move the group back.
 It refuses a node on which the group is known not to work, that its load balancer cannot reach, or that has failed its standby drill, and with --force too if its disk is disconnected and has no current copy.
 It also refuses to leave data behind that a service is known to keep outside its mirror, and a node with another major version or sort order of a database.
@@ -29,7 +29,7 @@ of a preferred node together; the plan names them.`,
 	Options: getopt.Table{forceOption},
 	Run: func(ctx context.Context, c *call) error {
 		err := c.conclude(ctx, c.move(ctx))
-		if err == nil && !c.Preview { // Until the result has been printed, a repetition must not move the group back.
+		if err == nil && !c.Preview || errors.Is(err, errNotWorking) { // Until the result has been printed, a repetition must not move the group back.
 			_ = c.Remember(ctx, "move", nil)
 		}
 		return err
@@ -68,6 +68,7 @@ func (c *call) move(ctx context.Context) error {
 	if err := cmp.Or(refuseMaintenance(v), refuseTarget(v, g, p.Target, c.has("force"))); err != nil {
 		return err
 	}
+	c.expected.answerFor(v, g)
 	if len(c.Args) == 1 {
 		c.Command += " " + p.Target
 	}

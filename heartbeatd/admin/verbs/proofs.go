@@ -31,7 +31,7 @@ func (c *call) withProofs(set files.Set) (files.Set, error) {
 }
 
 // finishGroups ends hb init and hb add. It says what is left to do if no client could connect to the group that has
-// the service. That is no failure, because a script may configure the service next. An empty service stands for all groups.
+// the service. An empty service stands for all groups.
 func finishGroups(ctx context.Context, s *run.Session, service string) {
 	var left string
 	var ports []storage.Port

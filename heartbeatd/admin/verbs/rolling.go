@@ -26,6 +26,9 @@ var rollingVerb = verb{
 	Name: "rolling", Operands: "[COMMAND]", Summary: "patch or reboot one node after the other",
 	Details: `For each node, the standby first, this verb switches the groups away, runs COMMAND with sh as root and without input,
 restarts heartbeatd and drbdd if their programs have been replaced, waits until the status is OK, and runs the automatic standby drills there. It stops at the first failure.
+After each switchover, it waits for the proofs that the service works, is reachable and can store data. If one fails that had passed before, the verb leaves the node that still
+has the old software alone, exits with 1, and prints the way back. It does not move the group back, because a new version may have converted the data; only a group whose start fails returns by itself.
+It does not begin while a group is down or unreachable.
 If you repeat the same command within a day, it skips what is done. The groups are not moved back.
 Files that COMMAND changes differ between the nodes until the last one is done, and that does not hold the groups back.
 Another major version or sort order of a database does; see "hb help move".
@@ -55,6 +58,8 @@ type rollingProgress struct {
 	Began time.Time
 	Boots map[string]string // This is each node's boot ID before its reboot.
 	Done  []string
+
+	Expected expectations `json:",omitempty"` // The records of 0.6.0 lack this.
 }
 
 // rollout is one run of hb rolling.
@@ -82,7 +87,10 @@ func (c *call) rolling(ctx context.Context) error {
 		}
 		c.Printf("This continues the run of %s.", r.progress.Began.Local().Format(time.DateTime))
 	} else {
-		r.progress = rollingProgress{Task: task, Began: time.Now(), Boots: map[string]string{}}
+		if !unfinished { // Otherwise a proof that the last run has broken must not count as one that never passed.
+			r.progress.Expected = nil
+		}
+		r.progress = rollingProgress{Task: task, Began: time.Now(), Boots: map[string]string{}, Expected: r.progress.Expected}
 		if err := c.requireAllActive(ctx); err != nil {
 			return err
 		}
@@ -100,6 +108,15 @@ func (c *call) rolling(ctx context.Context) error {
 	v, err := c.status(ctx)
 	if err != nil {
 		return err
+	}
+	if r.progress.Expected == nil {
+		r.progress.Expected = expectationsOf(v, proof.Service, proof.Reachable, proof.Storage)
+		for _, g := range v.Groups {
+			r.progress.Expected.answerFor(v, g)
+		}
+		if err := c.awaitExpected(ctx, r.progress.Expected); err != nil {
+			return fmt.Errorf("nothing was changed, because %w", err)
+		}
 	}
 	var steps []run.Step
 	for _, node := range r.order(v) {
@@ -175,6 +192,9 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 	if err == nil {
 		err = requireMajorityWithout(&v, node)
 	}
+	if err == nil { // An earlier run may have stopped after its switchover.
+		err = r.requireProofs(ctx, node)
+	}
 	if err != nil || change.GroupsOn(&v, node) == 0 && v.Health.Severity != health.Busy {
 		return err // The command may be what repairs this node, so it need not be healthy.
 	}
@@ -189,17 +209,54 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 			continue
 		}
 		target := bestTarget(v, g)
-		if err := r.requireSameVersions(ctx, node, target); err != nil {
+		if err := r.requireFitTarget(ctx, node, target); err != nil {
 			return err
 		}
-		for _, step := range r.switchover(v, g, target, func(v cluster.View, g cluster.GroupView) bool { return onlyFilesDiffer(v, g, target) }) {
-			r.Printf("    - %s", step.Text)
-			if err := step.Run(ctx); err != nil {
-				return err
-			}
+		if err := r.switchOver(ctx, v, g, target); err != nil {
+			return err
 		}
 	}
 	return r.awaitRecovery(ctx)
+}
+
+// switchOver never moves a group back, because a service that has started may have converted its data. The cluster itself
+// returns a group whose start has failed.
+func (r *rollout) switchOver(ctx context.Context, v cluster.View, g cluster.GroupView, target string) error {
+	for _, step := range r.switchover(v, g, target, func(v cluster.View, g cluster.GroupView) bool { return onlyFilesDiffer(v, g, target) }) {
+		r.Printf("    - %s", step.Text)
+		if err := step.Run(ctx); err != nil {
+			after, _ := r.status(ctx)
+			now, found := groupIn(after, g)
+			switch {
+			case !found || errors.Is(err, host.ErrCut):
+				return err
+			case now.Owner == g.Owner:
+				return leftAlone(fmt.Errorf("%w\nGroup %s is on %s, as before", err, g.Label(), g.Owner), g.Owner)
+			}
+			return leftAlone(fmt.Errorf("%w%s", err, wayBack(after, now, g.Owner)), g.Owner)
+		}
+	}
+	if err := r.requireProofs(ctx, g.Owner); err != nil {
+		return err
+	}
+	id := groupID(v, g)
+	proven := r.progress.Expected[id]
+	proven.Node = target
+	r.progress.Expected[id] = proven
+	return r.save(ctx)
+}
+
+// requireProofs keeps the verb from a node that may be the only one on which a service works.
+func (r *rollout) requireProofs(ctx context.Context, node string) error {
+	err := r.awaitExpected(ctx, r.progress.Expected)
+	if errors.Is(err, errNotWorking) {
+		return leftAlone(err, node)
+	}
+	return err
+}
+
+func leftAlone(cause error, node string) error {
+	return fmt.Errorf("%w\nThe verb stops here, and leaves %s as it is. When the cause is fixed, repeat the command", cause, node)
 }
 
 // requireMajorityWithout refuses to stop a node without which the others would have to stop their groups.
@@ -215,8 +272,8 @@ func requireMajorityWithout(v *cluster.View, node string) error {
 	return nil
 }
 
-// requireSameVersions waits until the target has compared what the last command has installed.
-func (r *rollout) requireSameVersions(ctx context.Context, node, target string) error {
+// requireFitTarget waits until the target has compared what the last command has installed.
+func (r *rollout) requireFitTarget(ctx context.Context, node, target string) error {
 	if target == "" {
 		return nil
 	}
@@ -364,6 +421,9 @@ func (r *rollout) finish(ctx context.Context, node string) error {
 // test accepts a drill that cannot run only if none has ever run on that node.
 func (r *rollout) test(ctx context.Context, node string) error {
 	if err := r.AwaitOK(ctx, recoveryTime, append([]string{cluster.KindDrillFailed}, change.FixedByApply...)...); err != nil {
+		return err
+	}
+	if err := r.awaitExpected(ctx, r.progress.Expected); err != nil {
 		return err
 	}
 	ranBefore := map[string]bool{}

@@ -56,6 +56,31 @@ var stateSeverities = map[string]string{
 	stateRecovering: health.Warning, stateUnreached: health.Warning, stateUnknown: health.Warning, stateStopping: health.Busy, stateStarting: health.Busy, stateUp: health.OK,
 }
 
+// These sum up the states of a group for a command that waits for it.
+const (
+	Down        = stateDown
+	Unreachable = stateUnreached
+	Changing    = "changing"
+)
+
+var availabilities = map[string]string{
+	stateTwice: Down, stateDown: Down, stateFailing: Down, stateSuspended: Down, stateUnreached: Unreachable,
+	stateRecovering: Changing, stateStopping: Changing, stateStarting: Changing,
+}
+
+// Availabilities returns Down, Unreachable or Changing for each group of v, or "" if nothing is known against it.
+func Availabilities(v cluster.View) (list []string) {
+	f := facts{v, health.Of(v).Problems}
+	for _, g := range v.Groups {
+		state, _ := f.groupState(g)
+		if state == stateUnknown && g.Check == model.CheckRetrying {
+			state = stateRecovering
+		}
+		list = append(list, availabilities[state])
+	}
+	return list
+}
+
 func (f *facts) groups() []Group {
 	list := make([]Group, len(f.Groups))
 	for i, g := range f.Groups {
