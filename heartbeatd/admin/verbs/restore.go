@@ -40,6 +40,7 @@ It runs first for /etc, and then for /run/drbdd/mnt/MIRROR@backup of each mirror
 Before it writes to a disk, the verb refuses if the backup says that its data would not fit.
 The verb installs drbdd.cf and the files that "hb apply" would copy, except those that already exist in the directory of COMMAND.
 It gives the files the IDs that their owners have on the new servers, tests the fence devices, and starts the cluster.
+It refuses that start while a node lacks an account that owns the data, or a program, account or file that a unit needs, and prints the commands for each node.
 
 The old /etc is kept in ` + restoreDir + `. If the disks, the links or the fence devices have changed, run the verb with -n,
 edit the files there, and repeat it.`,
@@ -56,6 +57,7 @@ type restoreProgress struct {
 	Command []string
 	Stage   storage.Stage
 	Disks   map[string]string // This has the ID of each disk that was erased, by "NODE DISK".
+	Owners  []dataOwner       `json:",omitempty"` // It is stored with storage.Copied.
 }
 
 // restoration is one run of hb restore.
@@ -82,6 +84,7 @@ func (c *call) restore(ctx context.Context) error {
 	}
 	var steps []run.Step
 	if r.progress.Stage < storage.Copied {
+		r.progress.Owners = nil
 		data, err := r.dataSteps(ctx)
 		if err != nil {
 			return err
@@ -239,6 +242,9 @@ func (r *restoration) start(ctx context.Context) error {
 		job.Disk = r.volumes[0].job.Disk // It makes the step start DRBD too.
 	}
 	if r.progress.Stage < storage.Released {
+		if err := r.requireAccountsAndPrograms(); err != nil {
+			return err
+		}
 		if err := r.connectMirrors(ctx, storage.AwaitSync); err != nil { // The nodes may have rebooted.
 			return err
 		}

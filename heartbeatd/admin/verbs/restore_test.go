@@ -101,15 +101,50 @@ func TestRestoreInstallsTheSharedFiles(t *testing.T) {
 
 func TestRestoreFollowsTheNamesOfOwners(t *testing.T) {
 	swapped := map[string]int{"a": 102, "b": 101}
-	users := accounts{kind: "user", saved: map[int]string{101: "a", 102: "b", 103: "gone"}, nodes: []map[string]int{swapped, swapped}}
-	missing, err := users.check([]int{101, 102, 103, 104})
-	if err != nil || !slices.Equal(missing, []string{"user gone (103)"}) || !maps.Equal(users.newIDs(), map[int]int{101: 102, 102: 101}) {
-		t.Errorf("got %q, %v and %v", missing, err, users.newIDs())
+	peer := map[string]int{"a": 102, "b": 101, "half": 200, "stranger": 104}
+	users := accounts{kind: "user", saved: map[int]string{101: "a", 102: "b", 103: "gone", 104: "displaced", 105: "next", 107: "half"}, nodes: []map[string]int{swapped, peer}}
+	if got := users.newIDs(); !maps.Equal(got, map[int]int{101: 102, 102: 101, 104: 106, 107: 200}) {
+		t.Errorf("the new IDs are %v", got)
 	}
-	users.nodes[1] = map[string]int{"a": 101, "b": 102}
-	if _, err := users.check([]int{101}); !strings.Contains(fmt.Sprint(err), "same ID on all nodes") {
-		t.Errorf("nodes with different IDs: %v", err)
+	if got := users.owning([]int{101, 103, 999}); !slices.Equal(got, []dataOwner{{"user", "a", 102}, {"user", "gone", 103}}) {
+		t.Errorf("the owners are %v", got)
 	}
+}
+
+func TestRestoreStartsNothingWithoutTheOwnerOfTheData(t *testing.T) {
+	inBubble(t, lostCluster, func(t *testing.T, w *hosttest.World) {
+		const line = "restore extract vault -y"
+		a, b, vault := w.Nodes["a"], w.Nodes["b"], w.Nodes["vault"]
+		vault.Files["/etc/passwd"], vault.Files["/etc/group"] = "vmail:x:100:100:\n", "vmail:x:100:\n"
+		a.Files["/etc/passwd"], a.Files["/etc/group"], b.Files["/etc/passwd"], b.Files["/etc/group"] = "", "", "", ""
+		for _, node := range []string{"a", "b"} {
+			fails(t, w, line, node+": the group vmail, which owns restored files, does not exist\n    -> run there: groupadd -g 100 vmail\n  "+
+				node+": the user vmail, which owns restored files, does not exist\n    -> run there: useradd -u 100 -g vmail vmail\n")
+			runs("db", "")(t, w)
+			w.Nodes[node].Files["/etc/passwd"], w.Nodes[node].Files["/etc/group"] = "vmail:x:100:100:\n", "vmail:x:100:\n"
+		}
+		b.Files["/etc/passwd"] = "vmail:x:1000:100:\n"
+		fails(t, w, line, "run there: usermod -u 100 vmail; find / -xdev -uid 1000 -exec chown -h vmail {} +")
+		b.Files["/etc/passwd"] = a.Files["/etc/passwd"]
+		hb(t, w, "a", line)
+		if slices.Contains(w.Trace, "a.Extract") {
+			t.Error("the data was extracted again")
+		}
+		runs("db", "a")(t, w)
+	})
+}
+
+func TestRestoreStartsNothingWithoutTheProgram(t *testing.T) {
+	inBubble(t, lostCluster, func(t *testing.T, w *hosttest.World) {
+		a, b := w.Nodes["a"], w.Nodes["b"]
+		a.Units["db.service"].Program, b.Units["db.service"].Program = "/opt/db", "/opt/db"
+		fails(t, w, "restore extract vault -y", "a: db cannot start, because the program /opt/db", "b: db cannot start, because the program /opt/db")
+		if a.Daemon != nil || b.Daemon != nil {
+			t.Error("heartbeat was started")
+		}
+		a.Files["/opt/db"], b.Files["/opt/db"] = "program", "program"
+		hb(t, w, "a", "restore extract vault -y")
+	})
 }
 
 // lostCluster returns blank nodes, and the backup of their predecessors on the machine vault.
@@ -122,8 +157,9 @@ func lose(w *hosttest.World) *hosttest.World {
 	vault.Files["/etc/passwd"], vault.Files["/etc/group"], vault.Files["/etc/db.conf"] = "db:x:100:100:\n", "db:x:100:\n", "saved"
 	vault.Dirs["/run/drbdd/mnt/r0@backup"] = a.Disks["/dev/sdb"].FS.Clone()
 	w.Nodes["vault"] = vault
-	w.Replace("a")
-	w.Replace("b")
+	for _, n := range []*hosttest.Node{w.Replace("a"), w.Replace("b")} { // The package has created its account.
+		n.Files["/etc/passwd"], n.Files["/etc/group"] = vault.Files["/etc/passwd"], vault.Files["/etc/group"]
+	}
 	return w
 }
 

@@ -1,7 +1,6 @@
 package verbs
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -248,13 +247,10 @@ func (r *restoration) finishVolume(ctx context.Context, v *restoredVolume) error
 	case !r.disksOf(v)[0].HasUnit():
 		return nil
 	}
-	missingUsers, err := r.users.check(users)
-	missingGroups, groupErr := r.groups.check(groups)
-	if err := cmp.Or(err, groupErr); err != nil {
-		return err
-	}
-	for _, account := range append(missingUsers, missingGroups...) {
-		r.Printf("    Warning: the %s does not exist, so its files in %s keep that ID.", account, v.job.Mount)
+	for _, o := range slices.Concat(r.users.owning(users), r.groups.owning(groups)) {
+		if !r.ownsData(o.Kind, o.Name) {
+			r.progress.Owners = append(r.progress.Owners, o)
+		}
 	}
 	return r.Here.ChangeOwners(ctx, v.dir, r.owners())
 }

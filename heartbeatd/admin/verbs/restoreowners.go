@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/admin/host"
+	"example.org/classicha.git/heartbeatd/admin/storage"
+	"example.org/classicha.git/heartbeatd/catalog/services"
 )
 
 // This file gives restored files to the accounts that owned them. A package chooses the IDs of its accounts when it is
@@ -57,32 +59,99 @@ func (r *restoration) owners() host.Owners {
 	return host.Owners{Users: r.users.newIDs(), Groups: r.groups.newIDs()}
 }
 
+// newIDs also covers the accounts that this node lacks, so that their files never belong to another account.
 func (a accounts) newIDs() map[int]int {
-	ids := map[int]int{}
-	for old, name := range a.saved {
-		if id, exists := a.nodes[0][name]; exists && id != old {
+	ids, taken := map[int]int{}, map[int]bool{}
+	for _, node := range a.nodes {
+		for _, id := range node {
+			taken[id] = true
+		}
+	}
+	for _, old := range slices.Sorted(maps.Keys(a.saved)) {
+		id := old
+		if i := slices.IndexFunc(a.nodes, func(node map[string]int) bool { _, has := node[a.saved[old]]; return has }); i >= 0 {
+			id = a.nodes[i][a.saved[old]]
+		} else {
+			for taken[id] || id != old && a.saved[id] != "" {
+				id++
+			}
+			taken[id] = true
+		}
+		if id != old {
 			ids[old] = id
 		}
 	}
 	return ids
 }
 
-// check fails if the nodes disagree about an account that had one of the IDs. It returns those that no node has.
-func (a accounts) check(ids []int) (missing []string, err error) {
+// dataOwner is an account that owns restored files, with the ID that those have now.
+type dataOwner struct {
+	Kind, Name string
+	ID         int
+}
+
+// owning returns the accounts that had the IDs in the backup.
+func (a accounts) owning(ids []int) (list []dataOwner) {
+	changed := a.newIDs()
 	for _, old := range ids {
-		name, named := a.saved[old]
-		if !named {
-			continue
-		}
-		id, exists := a.nodes[0][name]
-		for _, node := range a.nodes[1:] {
-			if other, found := node[name]; found != exists || other != id {
-				return nil, fmt.Errorf("the %s %s owns restored files, but does not have the same ID on all nodes; correct that with %[1]sadd or %[1]smod, and repeat the command", a.kind, name)
+		if name, named := a.saved[old]; named {
+			id, changes := changed[old]
+			if !changes {
+				id = old
 			}
-		}
-		if !exists {
-			missing = append(missing, fmt.Sprintf("%s %s (%d)", a.kind, name, old))
+			list = append(list, dataOwner{a.kind, name, id})
 		}
 	}
-	return missing, nil
+	return list
+}
+
+// ownerRefusals returns the commands that give a node the owners of the data. n is its index in Reached.
+func (r *restoration) ownerRefusals(n int) (list []storage.Refusal) {
+	node := r.Reached()[n]
+	for _, a := range []accounts{r.groups, r.users} { // useradd would create the group with another ID.
+		for _, o := range r.progress.Owners {
+			id, exists := a.nodes[n][o.Name]
+			if o.Kind != a.kind || exists && id == o.ID {
+				continue
+			}
+			name, options := quoted(o.Name), fmt.Sprintf("-%.1s %d", o.Kind, o.ID)
+			if exists {
+				list = append(list, storage.Refusal{Problem: fmt.Sprintf("%s: the %s %s has the ID %d, but its restored files have %d", node, o.Kind, o.Name, id, o.ID),
+					Remedy: fmt.Sprintf("run there: %smod %s %s; find / -xdev -%.1[1]sid %[4]d -exec %s -h %[3]s {} +", o.Kind, options, name, id, map[string]string{"user": "chown", "group": "chgrp"}[o.Kind])})
+				continue
+			}
+			if _, hasGroup := r.groups.nodes[n][o.Name]; o.Kind == "user" && (hasGroup || r.ownsData("group", o.Name)) {
+				options += " -g " + name
+			}
+			list = append(list, storage.Refusal{Problem: fmt.Sprintf("%s: the %s %s, which owns restored files, does not exist", node, o.Kind, o.Name),
+				Remedy: fmt.Sprintf("run there: %sadd %s %s", o.Kind, options, name)})
+		}
+	}
+	return list
+}
+
+func (r *restoration) ownsData(kind, name string) bool {
+	return slices.ContainsFunc(r.progress.Owners, func(o dataOwner) bool { return o.Kind == kind && o.Name == name })
+}
+
+// requireAccountsAndPrograms refuses the start. It comes after the data, whose owners the backup shows only when it is
+// extracted, and after --no-start has let the operator copy files.
+func (r *restoration) requireAccountsAndPrograms() error {
+	var refusals []storage.Refusal
+	for n := range r.Reached() {
+		refusals = append(refusals, r.ownerRefusals(n)...)
+	}
+	for _, s := range r.states {
+		// A node that joins is not asked for what the first node lacks too, but here no node has run the service.
+		blank := storage.State{Job: s.Job, Facts: slices.Clone(s.Facts)}
+		blank.Facts[0].Lacks = nil
+		blank.Facts[1].Lacks = slices.DeleteFunc(slices.Clone(s.Facts[1].Lacks), func(need services.Need) bool {
+			return need.MayBeAbsent() || r.ownsData(string(need.Kind), need.Name)
+		})
+		refusals = appendNew(refusals, blank.JoinRefusals(1))
+	}
+	if err := storage.Refuse(refusals); err != nil {
+		return fmt.Errorf("%w\nThe data is restored, and nothing was started. Repeat the command afterwards; it does not extract the data again", err)
+	}
+	return nil
 }
