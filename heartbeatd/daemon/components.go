@@ -93,7 +93,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		},
 	})
 	d.proofs = proofs.New(proofs.Deps{
-		Conf: d.conf, Loop: d.loop, Log: log, Step: d.step, Changed: d.status.Invalidate, Ending: func() bool { return d.ending != nil },
+		Conf: d.conf, Loop: d.loop, Log: log, Files: d.files, Step: d.step, Changed: d.status.Invalidate, Ending: func() bool { return d.ending != nil },
 		ConfDir: p.Conf, StateDir: p.State, RunDir: p.Run, VerbNoted: d.status.VerbNoted,
 	})
 	d.announcements = announcements.New(announcements.Deps{

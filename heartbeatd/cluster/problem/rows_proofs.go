@@ -36,7 +36,7 @@ var proofs = []Row{
 		Next: []Step{{Text: "Make the service listen on that address or on all addresses. Edit its files on {node}, and run there", Command: "hb apply", On: "{node}"},
 			{Text: "Then run", Command: "hb restart {group}"},
 			{Text: `If no client needs it, add "proofs_exclude ADDRESS[:PORT]" to haext.cf instead`}},
-		Manual: "No service of a group listens on its virtual IP or, with reachable_at_node, on the active node's address. Or a port that was open there since the last reload is now open only elsewhere.",
+		Manual: "No service of a group listens on its virtual IP or, with reachable_at_node, on the active node's address. Or a port that has been open there is now open only elsewhere.",
 	},
 	{
 		Kind: "port_not_accepting", Severity: Warning, Rank: 145, Traits: OwnWords | Symptom | Unreached, Runbook: "a-service-has-failed",

@@ -3,6 +3,7 @@ package proof
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -100,6 +101,23 @@ func (l Listeners) judge(t *Tracker, p *Probe) (f finding) {
 	slices.SortStableFunc(p.ports, func(a, b netip.AddrPort) int { return int(a.Port()) - int(b.Port()) })
 	p.ports = p.ports[:min(len(p.ports), maxPorts)]
 	return f
+}
+
+// noteServed forgets a port that the files exclude, or whose virtual IP they no longer have.
+func (t *Tracker) noteServed(at netip.AddrPort) {
+	if !t.served[at] && !t.excludes(at) && slices.ContainsFunc(t.Groups, func(g Group) bool { return g.AtNode || slices.Contains(g.VIPs, at.Addr()) }) {
+		t.served[at] = true
+	}
+}
+
+// ServedPorts returns the value of Served for the next incarnation. It leaves out the ports that the kernel chooses,
+// which differ at each start of a service.
+func (t *Tracker) ServedPorts() []netip.AddrPort {
+	if t.served == nil {
+		return t.Served
+	}
+	list := slices.SortedFunc(maps.Keys(t.served), netip.AddrPort.Compare)
+	return slices.DeleteFunc(list, func(at netip.AddrPort) bool { return at.Port() >= firstClientPort })
 }
 
 // nodeAddress returns Own, unless the services listen only on another address that a client can use.

@@ -361,3 +361,25 @@ func TestBothNodesKnowWhatADrillNeedsAndHasFound(t *testing.T) {
 		t.Errorf("the standby knows the stamp %d, and of a verb: %v", settings, verbRuns)
 	}
 }
+
+func TestAReloadRemembersThePortsThatClientsHad(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	p.listeners = listening("0.0.0.0:5432", "0.0.0.0:5433", "0.0.0.0:40000")
+	p.run(10)
+	reload := func(exclude ...string) {
+		for i := range p.nodes {
+			n := &p.nodes[i]
+			*n = node{Tracker: proof.Tracker{Plan: n.Plan, Served: n.ServedPorts()}}
+			n.Exclude = exclude
+		}
+		p.run(40)
+	}
+	p.listeners = listening("127.0.0.1:5432", "0.0.0.0:5433", "127.0.0.1:40000")
+	for range 2 {
+		reload()
+		p.want(t, health.Warning, "no longer listens on 192.0.2.10:5432")
+	}
+	reload("5432")
+	reload()
+	p.want(t, health.OK, "")
+}

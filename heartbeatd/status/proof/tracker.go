@@ -106,6 +106,9 @@ type Tracker struct {
 	VerbRuns  bool // A verb of hb runs on this node.
 	VerbNoted bool // A verb of hb is unfinished on any node.
 
+	// Served has the ports that an earlier incarnation knew to have been open at a virtual IP. The first Step reads it.
+	Served []netip.AddrPort
+
 	now     time.Time // of the last Step or Done
 	rollout rollout
 	node    string
@@ -122,6 +125,9 @@ func (t *Tracker) Step(now time.Time, v *cluster.View, core Core) (start, drop [
 	if t.probes == nil {
 		t.probes, t.own = make([][]*Probe, len(t.Groups)), make([]entry, len(t.Groups))
 		t.served = map[netip.AddrPort]bool{}
+		for _, at := range t.Served {
+			t.noteServed(at)
+		}
 	}
 	t.now, t.node, t.groups = now, v.Node, slices.Clone(v.Groups)
 	t.receive(now, v)
@@ -144,7 +150,7 @@ func (t *Tracker) Step(now time.Time, v *cluster.View, core Core) (start, drop [
 		drop = append(drop, old...)
 		t.own[g] = t.ownEntry(now, v, g, core)
 		for _, port := range t.entryOf(now, owner, g).ports {
-			t.served[port] = true
+			t.noteServed(port)
 		}
 	}
 	return start, drop

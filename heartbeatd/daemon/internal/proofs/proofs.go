@@ -4,6 +4,7 @@ package proofs
 
 import (
 	"context"
+	"net/netip"
 	"net/url"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/drillwatch"
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
 	"example.org/classicha.git/heartbeatd/daemon/internal/loop"
+	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/service/fsdamage"
 	"example.org/classicha.git/heartbeatd/status/proof"
@@ -30,6 +32,7 @@ type Deps struct {
 	Conf    *config.Config
 	Loop    *loop.Loop
 	Log     *hlog.Logger
+	Files   *statefile.Store
 	Step    func(cluster.Event)
 	Ending  func() bool // The core takes no more events.
 	Changed func()      // The status must be published again.
@@ -70,6 +73,7 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 		}
 	}
 	s.host, s.tracker = evidence.New(plan, groups, runner, start), proof.Tracker{Plan: plan}
+	s.tracker.Served = statefile.Load[[]netip.AddrPort](s.Files, s.portsFile())
 	s.host.Settings = evidence.Settings{ConfDir: s.ConfDir, RunDir: s.RunDir, ShutdownNotes: filepath.Join(s.StateDir, fsdamage.NotesDir), URLs: map[int][]string{},
 		Media: s.Conf.HA.Media, Spawn: func(f func(context.Context)) { s.Loop.Go(func() { f(s.Loop.Context()) }) }}
 	for _, w := range slices.Concat(ext.Same, ext.PerNode) {
@@ -138,6 +142,17 @@ func (s *Prober) Report(now time.Time) {
 	s.reportFindings()
 	if report, due := s.tracker.Report(now, s.Conf.HA.Keepalive); due && !s.Ending() {
 		s.Step(report)
+		s.savePorts()
+	}
+}
+
+func (s *Prober) portsFile() string { return filepath.Join(s.StateDir, "hb_ports") }
+
+// savePorts keeps a reload or a reboot from taking a port that has left its virtual IP for one that is meant to be local.
+func (s *Prober) savePorts() {
+	if ports := s.tracker.ServedPorts(); !slices.Equal(ports, s.tracker.Served) {
+		s.tracker.Served = ports
+		s.Files.SaveJSON(s.portsFile(), "the ports of the groups", ports)
 	}
 }
 
