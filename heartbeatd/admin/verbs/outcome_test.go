@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/proof"
 )
 
@@ -147,6 +148,15 @@ func TestInitFailsIfNoClientCanConnect(t *testing.T) {
 	inBubble(t, servers, func(t *testing.T, w *hosttest.World) {
 		w.Nodes["a"].OnlyLocalhost = []string{"db"}
 		fails(t, w, initA+initB+initDB, "all steps are done, but group db is unreachable on a")
+		runs("db", "a")(t, w)
+	})
+}
+
+func TestNoSwitchoverToAStandbyWithoutADefaultRoute(t *testing.T) {
+	inBubble(t, proven, func(t *testing.T, w *hosttest.World) {
+		w.Nodes["b"].Troubles = []problem.Trouble{{Kind: proof.KindNoStandbyRoute, Subject: "drbddisk::r0", Text: "b has no default route"}}
+		refused(t, w, "a", "move db -y", "b has no default route; use --force")
+		fails(t, w, "rolling upgrade -y", "b has no default route")
 		runs("db", "a")(t, w)
 	})
 }

@@ -282,6 +282,9 @@ func (r *rollout) requireFitTarget(ctx context.Context, node, target string) err
 			if g.Owner == node && !proof.ComparedWithin(g, time.Since(r.commandEnded)) {
 				return target + " has not compared its database versions yet", nil
 			}
+			if why := proof.StandbyLacks(&v, g, target); g.Owner == node && why != "" {
+				return "", leftAlone(errors.New(why), node)
+			}
 			if why := proof.OtherVersion(&v, g, target); g.Owner == node && why != "" {
 				return "", fmt.Errorf("group %s stays on %s: %s\nFollow the guide to upgrading the database or the operating system, "+
 					`or switch over with "hb move %[1]s --force" and repeat the command`, g.Label(), node, why)

@@ -79,6 +79,13 @@ var proofs = []Row{
 		Manual: "The active node has had no default route for 15 s, but a standby has one.",
 	},
 	{
+		Kind: "standby_route_missing", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "clients-cannot-connect",
+		Next: []Step{{Text: "Restore the default route of {node}. To wait for the next test", Command: "hb status --wait"},
+			{Text: `If no client needs a router, or a script of the group adds the route, add "proofs_exclude route" to haext.cf instead`}},
+		Manual: `A standby has had no default route for 15 s, but the active node has one, and no group has the OCF agent \fBRoute\fR.
+A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic failover still happens.`,
+	},
+	{
 		Kind: "certificate_expiring", Severity: Warning, Traits: Foresight | Advisory | Shared, Runbook: "a-certificate-expires",
 		Next:   renewCertificate,
 		Manual: "A TLS certificate that a service presents is in the last tenth of its life, and expires within 14 days.\nThe same applies to an older or expired one that the service would load at its next start.",

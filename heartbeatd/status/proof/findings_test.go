@@ -346,3 +346,36 @@ func TestAGroupWithoutAVirtualIPIsReachedAtItsNode(t *testing.T) {
 		expect([]string{"0.0.0.0:8080"}, "b cannot reach group db0 at 192.0.2.1:8080")
 	}
 }
+
+func TestAStandbyWithoutTheActiveNodesDefaultRoute(t *testing.T) {
+	for name, c := range map[string]struct {
+		resource string
+		active   proof.Routes
+		older    bool
+		want     string
+	}{
+		"it is lost":                  {"IPsrcaddr::192.0.2.10", proof.IPv4, false, health.Warning},
+		"a resource adds it":          {"OCF::Route::default::destination=default", proof.IPv4, false, health.OK},
+		"it is in the table of a VIP": {"nginx", proof.IPv4.FromVIP(), false, health.OK},
+		"an upgrade is under way":     {"nginx", proof.IPv4, true, health.OK},
+	} {
+		t.Run(name, func(t *testing.T) {
+			plan := proof.Plan{Enabled: true}
+			plan.AddGroup([]catalog.Spec{catalog.DescribeWord("192.0.2.10/24"), catalog.DescribeWord(c.resource)}, func(int) bool { return true })
+			p := newPair(plan, 0)
+			p.routes, p.older[0] = map[string]proof.Routes{"a": c.active}, c.older
+			p.run(45)
+			if c.want == health.OK {
+				p.want(t, health.OK, "")
+				return
+			}
+			p.want(t, health.Warning, "b has no default route for IPv4, but a has one")
+			if reachable, failover := p.proof(0, proof.Reachable), p.proof(0, proof.Failover); reachable.State != proof.Passed || failover.State != proof.Failed {
+				t.Errorf("the proofs are %+v and %+v", reachable, failover)
+			}
+			p.routes["b"] = proof.IPv4
+			p.run(10)
+			p.want(t, health.OK, "")
+		})
+	}
+}

@@ -25,12 +25,17 @@ func ObjectionTo(v *cluster.View, g cluster.GroupView, target string) Objection 
 			return Objection{cmp.Or(u.Reason, target+" cannot run it"), "anyway"}
 		}
 	}
+	return Objection{cmp.Or(StandbyLacks(v, g, target), OtherVersion(v, g, target), unreachableAt(v, g, target)), "anyway"}
+}
+
+// StandbyLacks returns the text about an account or a route that a group would lack on a standby, or "".
+func StandbyLacks(v *cluster.View, g cluster.GroupView, standby string) string {
 	for _, t := range v.Troubles {
-		if t.Kind == KindOwnerMissing && t.Subject == g.Key && t.Node == target {
-			return Objection{t.Text, "anyway"}
+		if (t.Kind == KindOwnerMissing || t.Kind == KindNoStandbyRoute) && t.Subject == g.Key && t.Node == standby {
+			return t.Text
 		}
 	}
-	return Objection{cmp.Or(OtherVersion(v, g, target), unreachableAt(v, g, target)), "anyway"}
+	return ""
 }
 
 // unreachableAt returns why clients or their load balancer would not reach a group at the target's own address. For a

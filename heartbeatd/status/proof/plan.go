@@ -17,6 +17,8 @@ type Plan struct {
 	Exclude []string // These are the words of proofs_exclude.
 	Groups  []Group  // They are in the order of haresources.
 
+	AddsRoutes bool // A resource adds a route, which may be the default route.
+
 	Moving []string // These are the mount points of the devices that follow their groups.
 
 	// Status is where a load balancer checks this node. Its address is not valid if the port is open at the node's own.
@@ -56,6 +58,7 @@ func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 			g.VIPs = append(g.VIPs, ip)
 		}
 		g.Services = g.Services || s.Kind == catalog.Service && s.RunsProgram()
+		p.AddsRoutes = p.AddsRoutes || s.Kind == catalog.Route && !s.Has(catalog.TakesAddress)
 		g.Databases = g.Databases || services.HasMajor(s.Name)
 		g.Mirrored = g.Mirrored || s.Kind == catalog.Mirror || catalog.IsDRBDDevice(s.FS.Device)
 		fs := s.FS

@@ -78,6 +78,7 @@ const (
 	KindUnsynced         = "sync_writes_failed"
 	KindDamaged          = "file_system_damaged"
 	KindNoRoute          = "default_route_missing"
+	KindNoStandbyRoute   = "standby_route_missing"
 	KindExpiring         = "certificate_expiring"
 	KindExpired          = "certificate_invalid"
 	KindOtherVersion     = "database_version_differs"

@@ -255,7 +255,7 @@ func (t *Tracker) partOf(now time.Time, p *Probe) (proof int, m mark, counts boo
 	case p.Aspect == OfData, p.Dir != "":
 		return storage, m, true
 	case p.Aspect == OfRoutes:
-		return reachable, m, m.state == Failed
+		return reachable, m, m.state == Failed && p.owner == t.node
 	}
 	return reachable, m, p.Aspect == NoAspect && !p.Peer.IsValid()
 }
@@ -296,6 +296,9 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	ready.PortUnusable = slices.ContainsFunc(t.probes[g], func(p *Probe) bool {
 		return p.shown && (p.finding.kind == KindBlockedOnStandby || p.finding.kind == KindTakenOnStandby)
 	})
+	if p := t.probe(g, OfRoutes); p != nil && p.shown && !e.owner {
+		ready.Fit = 0
+	}
 	if p := t.probe(g, OfAccounts); v.FailedDrill(v.Groups[g], v.Node) != "" || p != nil && p.finding.kind == KindOwnerMissing {
 		ready.Fit = 0
 	}

@@ -22,8 +22,10 @@ func routes(vips []netip.Addr) (r proof.Routes) {
 		if vip.Is6() {
 			family, distant = proof.IPv6, distantIPv6
 		}
-		if hasRoute(distant, nil) || hasRoute(distant, vip.AsSlice()) {
+		if hasRoute(distant, nil) {
 			r |= family
+		} else if hasRoute(distant, vip.AsSlice()) {
+			r |= family.FromVIP()
 		}
 	}
 	return r
