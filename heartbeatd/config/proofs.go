@@ -12,7 +12,7 @@ import (
 // This file is the directive proofs_exclude of haext.cf.
 
 func parseProofsExclude(e *Ext, _, rest token, at func(token) Pos) (args []string, fs Findings) {
-	const remedy = `write a port, a virtual IP, ADDRESS:PORT, [IPV6-ADDRESS]:PORT, an absolute path, bond:INTERFACE, tls:PORT, fsck:DIRECTORY, "route", "owners" or "failover"`
+	const remedy = `write a port, a virtual IP, ADDRESS:PORT, [IPV6-ADDRESS]:PORT, an absolute path, bond:INTERFACE, tls:PORT, fsck:DIRECTORY, status:RESOURCE, "route", "owners" or "failover"`
 	var excluded []string
 	for _, w := range exclusionWords(rest) {
 		word, ok := canonicalExclusion(w.text)
@@ -86,8 +86,8 @@ func canonicalExclusion(word string) (string, bool) {
 	}
 	keyword, value, hasValue := strings.Cut(word, ":")
 	switch keyword = strings.ToLower(keyword); keyword {
-	case "bond":
-		return "bond:" + value, value != ""
+	case "bond", "status":
+		return keyword + ":" + value, value != ""
 	case "tls":
 		port, err := strconv.ParseUint(value, 10, 16)
 		return "tls:" + strconv.FormatUint(port, 10), err == nil && port > 0

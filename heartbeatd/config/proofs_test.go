@@ -11,8 +11,8 @@ import (
 )
 
 func TestExclusionsOfAdvisoryFindings(t *testing.T) {
-	e, found := config.ParseExt(config.ExtName, []byte("proofs_exclude route tls:0443 fsck:/srv/a/"))
-	if got := fmt.Sprint(e.ProofsExclude); len(found) > 0 || got != "[route tls:443 fsck:/srv/a]" {
+	e, found := config.ParseExt(config.ExtName, []byte("proofs_exclude route tls:0443 fsck:/srv/a/ Status:Rsc"))
+	if got := fmt.Sprint(e.ProofsExclude); len(found) > 0 || got != "[route tls:443 fsck:/srv/a status:Rsc]" {
 		t.Errorf("got %s and %v", got, found)
 	}
 	for _, word := range []string{"tls:", "tls:https", "fsck:srv"} {

@@ -94,7 +94,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	})
 	d.proofs = proofs.New(proofs.Deps{
 		Conf: d.conf, Loop: d.loop, Log: log, Files: d.files, Step: d.step, Changed: d.status.Invalidate, Ending: func() bool { return d.ending != nil },
-		ConfDir: p.Conf, StateDir: p.State, RunDir: p.Run, VerbNoted: d.status.VerbNoted,
+		ConfDir: p.Conf, StateDir: p.State, RunDir: p.Run, VerbNoted: d.status.VerbNoted, StartScript: d.launcher.Script,
 	})
 	d.announcements = announcements.New(announcements.Deps{
 		Conf: d.conf, Groups: d.groups, RunDir: p.Run, Loop: d.loop, Log: log, Exec: d.launcher.Program, Clean: d.cleanOutput, Step: d.step, LogEvent: d.logCore,

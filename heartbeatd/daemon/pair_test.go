@@ -48,8 +48,9 @@ func TestTakeoverAndFailback(t *testing.T) {
 		"Acquiring resource group: node1 Rsc::a Rsc::a2", "/resource.d/Rsc a start", "mach_down takeover complete."} {
 		b.logged(text)
 	}
-	if b.calls("a2 status") != probes+1 || b.calls("a2 start") != 1 {
-		t.Error("a2 was not asked for its status once and started once")
+	b.until("the status of a2 before and after its start", func() bool { return b.calls("a2 status") >= probes+2 })
+	if b.calls("a2 status") != probes+2 || b.calls("a2 start") != 1 {
+		t.Error("a2 was not asked for its status twice and started once")
 	}
 	a.boot(options{})
 	a.runsOnly("a", "a2")

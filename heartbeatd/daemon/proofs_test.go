@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"os/exec"
+	"strings"
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/catalog"
@@ -14,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/node/resource/systemd"
 	"example.org/classicha.git/heartbeatd/node/writes"
+	"example.org/classicha.git/heartbeatd/status/health"
 	"example.org/classicha.git/heartbeatd/status/proof"
 	"example.org/classicha.git/tests/kit/sickfs"
 )
@@ -81,3 +83,21 @@ func TestACheckThatAnotherProgramAnswersDoesNotPass(t *testing.T) {
 }
 
 func (failedUnit) Writers(context.Context, resource.Group) ([]writes.Service, error) { return nil, nil }
+
+func TestWithClassicFilesOKNeedsTheStatusOfEachResource(t *testing.T) {
+	t.Parallel()
+	a, b, _ := bootPair(t)
+	service := func() string { return a.view().Groups[0].Proofs[0].State }
+	a.until("the proof", func() bool { return service() == proof.Passed })
+	a.write("resource.d/Rsc", strings.NewReplacer("$RSC_DIR", a.dir, "echo running", "echo stopped").Replace(rsc), 0o755)
+	a.reset()
+	b.runsOnly("a", "a2", "b")
+	a.boot(options{})
+	a.runsOnly("a", "a2")
+	a.settled()
+	starts, stops, asked := a.calls("a2 start"), a.calls("a2 stop"), a.calls("a2 status")
+	a.until("a further status", func() bool { return a.calls("a2 status") > asked })
+	if v := a.view(); v.Health.Severity == health.OK || service() == proof.Passed || a.calls("a2 start") != starts || a.calls("a2 stop") != stops {
+		t.Errorf("the status is %+v, with the calls:\n%s", v.Health, readFile(t, a.dir+"/calls"))
+	}
+}

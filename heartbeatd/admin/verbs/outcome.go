@@ -117,17 +117,19 @@ func (e expectation) judge(v cluster.View, g cluster.GroupView, state string) (w
 	case state != "":
 		return shortfall{broken, "group " + g.Label() + " is " + state + " on " + g.Owner + causeOf(v, g)}
 	}
-	degraded := slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == "service_degraded" && t.Subject == g.Key })
+	has := func(kind string) bool {
+		return slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool { return p.Kind == kind && p.Subject == g.Key })
+	}
 	for _, p := range g.Proofs {
 		text := "group " + g.Label() + " runs on " + g.Owner + ", but " + p.Text
 		switch required := slices.Contains(e.Proofs, p.Name); {
-		case proof.Holds(p), p.Name == proof.Service && degraded:
+		case proof.Holds(p), p.Name == proof.Service && has("service_degraded"):
 		case p.State == proof.Failed && required:
 			return shortfall{broken, text + causeOf(v, g)}
 		case p.State == proof.Failed, !canProve(v, g, p):
 		case required:
 			worst = shortfall{pending, text}
-		case p.Name == proof.Reachable && len(e.Excused) == 0 && worst.grade == met:
+		case (p.Name == proof.Service || p.Name == proof.Reachable) && len(e.Excused) == 0 && worst.grade == met && !has(proof.KindMissing):
 			worst = shortfall{untested, text}
 		}
 	}

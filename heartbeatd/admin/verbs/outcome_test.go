@@ -122,6 +122,13 @@ func TestAVerbFailsOnlyForTheGroupsThatItHasLeftUnreachable(t *testing.T) {
 	})
 }
 
+func TestRestartFailsIfAResourceStaysStopped(t *testing.T) {
+	inBubble(t, upgradable, func(t *testing.T, w *hosttest.World) {
+		w.Nodes["a"].Proofs = proofsWith(proof.Service, proof.Failed)
+		fails(t, w, "restart db -y", "db is down on a")
+	})
+}
+
 func TestMoveWaitsUntilTheGroupIsKnownToBeReachable(t *testing.T) {
 	inBubble(t, proven, func(t *testing.T, w *hosttest.World) {
 		b, known := w.Nodes["b"], time.Now().Add(15*time.Second)

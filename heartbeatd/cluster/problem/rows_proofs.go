@@ -32,6 +32,11 @@ var proofs = []Row{
 		Manual: "A group would not survive the fault that the text names, and no other problem explains that.",
 	},
 	{
+		Kind: "resource_not_running", Severity: Warning, Traits: OwnWords | Advisory | Symptom, Runbook: "a-service-has-failed",
+		Next:   []Step{{Text: "Nothing restarts a resource without a monitor. Fix the cause on {node}, and run", Command: "hb restart {group}"}, remedy},
+		Manual: "The status of a resource without a monitor has said for 15 s that it is not running.",
+	},
+	{
 		Kind: "service_not_listening", Severity: Warning, Traits: OwnWords | Advisory | Symptom | Unreached, Runbook: "clients-cannot-connect",
 		Next: []Step{{Text: "Make the service listen on that address or on all addresses. Edit its files on {node}, and run there", Command: "hb apply", On: "{node}"},
 			{Text: "Then run", Command: "hb restart {group}"},

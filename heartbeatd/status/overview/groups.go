@@ -75,6 +75,8 @@ func Availabilities(v cluster.View) (list []string) {
 		state, _ := f.groupState(g)
 		if state == stateUnknown && g.Check == model.CheckRetrying {
 			state = stateRecovering
+		} else if state == stateUnknown && f.resourceStopped(g) {
+			state = stateFailing
 		}
 		list = append(list, availabilities[state])
 	}
@@ -156,6 +158,8 @@ func (f *facts) runningState(g cluster.GroupView) (state, note string) {
 		return stateStarting, ""
 	case g.Check == model.CheckRetrying:
 		return stateUnknown, "its last check failed"
+	case f.resourceStopped(g):
+		return stateUnknown, "a resource is not running"
 	case f.has(proof.KindNotListening, g.Key), f.has(proof.KindNotAccepting, g.Key):
 		return stateUnreached, ""
 	case f.has(proof.KindUnreachable, g.Key):
@@ -174,6 +178,12 @@ func (f *facts) runningState(g cluster.GroupView) (state, note string) {
 		return stateUp, "not monitored"
 	}
 	return stateUp, ""
+}
+
+// resourceStopped reports whether the proof Service has failed for another reason than a check.
+func (f *facts) resourceStopped(g cluster.GroupView) bool {
+	return (g.Check == model.CheckNone || g.Check == model.CheckPassed) && !f.has("service_degraded", g.Key) &&
+		slices.ContainsFunc(g.Proofs, func(p cluster.ProofView) bool { return p.Name == proof.Service && p.State == proof.Failed })
 }
 
 // interrupts reports whether a critical problem keeps the clients of a running group from being served.

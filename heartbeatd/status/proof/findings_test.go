@@ -379,3 +379,37 @@ func TestAStandbyWithoutTheActiveNodesDefaultRoute(t *testing.T) {
 		})
 	}
 }
+
+func classicPair(exclude ...string) *pair {
+	plan := proof.Plan{Exclude: exclude}
+	plan.AddGroup([]catalog.Spec{catalog.DescribeWord("192.0.2.10"), catalog.DescribeWord("MailTo::root"), catalog.DescribeWord("shop::secret")}, func(int) bool { return false })
+	p := newPair(plan, 0)
+	p.check = model.CheckNone
+	return p
+}
+
+func TestWithoutAMonitorOKNeedsTheStatus(t *testing.T) {
+	for text, found := range map[string]proof.Statuses{
+		"the status of shop in group db0 on a says that it is not running": {Stopped: "shop"},
+		"the status of shop in group db0 on a is unknown":                  {Unknown: "shop"},
+	} {
+		p := classicPair()
+		p.run(2)
+		if worst := p.run(300); worst != health.OK || p.proof(0, proof.Service).State != proof.Passed || p.runs[proof.OfStatuses] > 11 {
+			t.Errorf("the status was %s after %d probes, with the proof %+v", worst, p.runs[proof.OfStatuses], p.proof(0, proof.Service))
+		}
+		p.statuses = found
+		p.run(50)
+		p.want(t, health.Warning, text)
+		p.nodes[0].VerbNoted = true
+		if got := p.nodes[0].Troubles(); len(got) != 1 || got[0].Kind != proof.KindMissing || !strings.Contains(got[0].Remedy, "proofs_exclude status:shop") {
+			t.Errorf("the hb rolling of 0.6.0 would find %+v", got)
+		}
+		p.statuses = proof.Statuses{}
+		p.run(15)
+		p.want(t, health.OK, "")
+	}
+	if p := classicPair("status:shop"); p.run(5) != health.OK || p.runs[proof.OfStatuses] > 0 {
+		t.Error("a resource is asked that is excluded, or that needs no status")
+	}
+}

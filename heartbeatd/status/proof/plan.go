@@ -13,7 +13,7 @@ import (
 
 // Plan is what the files ask for.
 type Plan struct {
-	Enabled bool     // Without "proofs yes", only the free space of monitored file systems is read.
+	Enabled bool     // Without "proofs yes", only the free space of monitored file systems, and the status of unmonitored resources, are read.
 	Exclude []string // These are the words of proofs_exclude.
 	Groups  []Group  // They are in the order of haresources.
 
@@ -38,6 +38,8 @@ type Group struct {
 	AtNode bool // It has no virtual IP, and its clients use the address of the active node.
 	Mounts []catalog.FS
 
+	Unmonitored []int // The resources with these indexes are asked for their status.
+
 	Services bool // It runs a program.
 	Mirrored bool // It has a mirror, on which its data belongs.
 
@@ -56,6 +58,9 @@ func (p *Plan) AddGroup(resources []catalog.Spec, monitored func(int) bool) {
 	for i, s := range resources {
 		if ip := s.VIP.IP; ip.IsValid() && !ip.IsLinkLocalUnicast() && p.Enabled && !slices.Contains(p.Exclude, ip.String()) {
 			g.VIPs = append(g.VIPs, ip)
+		}
+		if !monitored(i) && p.needsStatus(s) {
+			g.Unmonitored = append(g.Unmonitored, i)
 		}
 		g.Services = g.Services || s.Kind == catalog.Service && s.RunsProgram()
 		p.AddsRoutes = p.AddsRoutes || s.Kind == catalog.Route && !s.Has(catalog.TakesAddress)

@@ -63,6 +63,7 @@ const (
 	KindPending          = "proof_pending"
 	KindMissing          = "proof_missing"
 	KindNoFailover       = "failover_not_ready"
+	KindStopped          = "resource_not_running"
 	KindNotListening     = "service_not_listening"
 	KindNotAccepting     = "port_not_accepting"
 	KindUnreachable      = "port_unreachable"

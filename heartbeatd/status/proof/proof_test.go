@@ -37,7 +37,8 @@ type pair struct {
 	databases        proof.Databases
 	software         proof.Software
 	owners, accounts proof.Result
-	runs             [8]int  // by aspect
+	statuses         proof.Statuses
+	runs             [9]int  // by aspect
 	older            [2]bool // These nodes run 0.5.0.
 }
 
@@ -132,7 +133,7 @@ func (p *pair) answer(n *node, probes []*proof.Probe) (waiting []*proof.Probe) {
 		result := p.listeners
 		if probe.Aspect != proof.NoAspect {
 			result = map[proof.Aspect]proof.Result{proof.OfData: p.data, proof.OfRoutes: p.routes[n.view.Node], proof.OfCertificates: p.certificates,
-				proof.OfDatabases: p.databases, proof.OfSoftware: p.software, proof.OfOwners: p.owners, proof.OfAccounts: p.accounts}[probe.Aspect]
+				proof.OfDatabases: p.databases, proof.OfSoftware: p.software, proof.OfOwners: p.owners, proof.OfAccounts: p.accounts, proof.OfStatuses: p.statuses}[probe.Aspect]
 			p.runs[probe.Aspect]++
 		} else if probe.Dir != "" {
 			result = p.space
@@ -258,7 +259,7 @@ func TestOnlyWhatTheFilesAskForIsProbed(t *testing.T) {
 		for _, made := range p.nodes[1].view.Groups[0].Proofs {
 			got = append(got, made.State)
 		}
-		if strings.Join(got, " ") != want || (p.nodes[0].report != "") != plan.Enabled || (p.runs != [8]int{}) != plan.Enabled {
+		if strings.Join(got, " ") != want || (p.nodes[0].report != "") != plan.Enabled || (p.runs != [9]int{}) != plan.Enabled {
 			t.Errorf("%+v: got %v and the report %q, want %s", plan, got, p.nodes[0].report, want)
 		}
 	}

@@ -61,6 +61,9 @@ func (t *Tracker) judge(now time.Time, v *cluster.View, g, proof int) (mark, str
 		return mark{state: Off}, group.Owner + " does not report the results of monitors"
 	case proof == service:
 		m = serviceMark(v, group, m.at)
+		if status := t.statusMark(now, v, g); status.state != Off && (m.state == Off || m.state == Passed && status.state != Passed) {
+			m, row.claim, row.denial = status, "its resources report that they run", "a resource reports that it is not running"
+		}
 	case !t.Enabled && m.state != Failed:
 		return mark{state: Off}, `haext.cf lacks "proofs yes", which "hb tune" adds`
 	case proof == reachable && (!t.Groups[g].hasClients() || m.state == Passed && len(owner.ports) == 0),

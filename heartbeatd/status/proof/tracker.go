@@ -33,6 +33,7 @@ const (
 	OfSoftware            // Software
 	OfOwners              // Owners
 	OfAccounts            // Accounts
+	OfStatuses            // Statuses
 )
 
 // Target is what a probe examines: an Aspect, or else the file system at Dir, or else the port Port from the standby, or
@@ -184,6 +185,9 @@ func (t *Tracker) targets(now time.Time, v *cluster.View, g int) (list []Target)
 	if started && t.Groups[g].hasClients() {
 		list = append(list, Target{Group: g})
 	}
+	if started && len(t.Groups[g].Unmonitored) > 0 {
+		list = append(list, Target{Group: g, Aspect: OfStatuses})
+	}
 	if !t.Enabled || !t.Groups[g].Services {
 		return list
 	}
@@ -243,6 +247,7 @@ func (p *Probe) mark(now time.Time) mark {
 		return mark{state: Missing}
 	case p.Aspect == OfData: // It is repeated less often than the test of a write, whose age counts.
 		return mark{Passed, now}
+	case p.Aspect == OfStatuses && now.Sub(p.passedAt) <= statusAge:
 	case now.Sub(p.passedAt) > maxAge:
 		return mark{Stale, p.passedAt}
 	}
@@ -325,7 +330,7 @@ func (t *Tracker) Troubles() (list []problem.Trouble) {
 		}
 		for _, p := range probes {
 			if p.shown {
-				add(p, p.finding)
+				add(p, t.knownToOlder(p.finding))
 			}
 			if t.Enabled {
 				add(p, p.damage)

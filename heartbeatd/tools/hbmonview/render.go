@@ -301,7 +301,7 @@ func groups(v cluster.View, o Options) []screen.Line {
 			out = append(out, flow(screen.Text("    backup: ", screen.Plain), 9, words(b.Describe(v.Now)), 1, o.Width)...)
 		}
 		if g.Check == model.CheckNone && !g.Assumed {
-			out = append(out, flow(screen.Text("    ", screen.Plain), 4, words("not monitored: a failure of this group would go unnoticed"), 1, o.Width)...)
+			out = append(out, flow(screen.Text("    ", screen.Plain), 4, words("not monitored: a failure causes no restart and no failover"), 1, o.Width)...)
 		}
 		if g.Assumed && !slices.Contains(silent, g.Owner) {
 			silent = append(silent, g.Owner)

@@ -300,6 +300,6 @@ func (w *World) serviceEvent(e Event) {
 	w.broken[p] = true
 	w.changed(p.group)
 	if w.nodes[p.node].has[p.group] > p.resource && !slices.ContainsFunc(w.s.Config.Monitors, func(m model.Monitor) bool { return m.Group == p.group && m.Resource == p.resource }) {
-		w.tell(nil, true, "the failure is not detected: haext.cf has no monitor for this resource; add \"monitor all\"")
+		w.tell(nil, true, "the failure is only reported: haext.cf has no monitor for this resource; add \"monitor all\"")
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/internal/statefile"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/service/fsdamage"
+	"example.org/classicha.git/heartbeatd/service/probe"
 	"example.org/classicha.git/heartbeatd/status/proof"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/pace"
@@ -37,6 +38,8 @@ type Deps struct {
 	Ending  func() bool // The core takes no more events.
 	Changed func()      // The status must be published again.
 
+	StartScript func(*exec.Cmd) error // It may be called from any goroutine.
+
 	ConfDir, StateDir, RunDir string
 	VerbNoted                 func() bool
 }
@@ -45,6 +48,7 @@ type Deps struct {
 type Prober struct {
 	Deps
 	host        *evidence.Host // It is nil if the daemon manages no resources.
+	statuses    *statusAsker
 	tracker     proof.Tracker
 	running     map[*proof.Probe]context.CancelFunc
 	troubles    []problem.Trouble
@@ -73,6 +77,7 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 		}
 	}
 	s.host, s.tracker = evidence.New(plan, groups, runner, start), proof.Tracker{Plan: plan}
+	s.statuses = newStatusAsker(plan, groups, probe.New(runner, s.StartScript))
 	s.tracker.Served = statefile.Load[[]netip.AddrPort](s.Files, s.portsFile())
 	s.host.Settings = evidence.Settings{ConfDir: s.ConfDir, RunDir: s.RunDir, ShutdownNotes: filepath.Join(s.StateDir, fsdamage.NotesDir), URLs: map[int][]string{},
 		Media: s.Conf.HA.Media, Spawn: func(f func(context.Context)) { s.Loop.Go(func() { f(s.Loop.Context()) }) }}
@@ -114,7 +119,7 @@ func (s *Prober) Show(v *cluster.View, core proof.Core) {
 		s.running[p] = cancel
 		s.Loop.Go(func() {
 			defer cancel()
-			result := s.host.Probe(ctx, p.Target)
+			result := s.examine(ctx, p.Target)
 			s.Loop.Call(func() {
 				delete(s.running, p)
 				if s.tracker.Done(time.Now(), p, result) {
@@ -125,6 +130,13 @@ func (s *Prober) Show(v *cluster.View, core proof.Core) {
 		})
 	}
 	s.tracker.Show(now, v)
+}
+
+func (s *Prober) examine(ctx context.Context, t proof.Target) proof.Result {
+	if t.Aspect == proof.OfStatuses {
+		return s.statuses.ask(ctx, t.Group)
+	}
+	return s.host.Probe(ctx, t)
 }
 
 // ShowDrills adds the standby drills to a View. The proofs carry what a drill must know about the active node.
