@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/evidence"
+	"example.org/classicha.git/heartbeatd/network/media/mediatest"
 	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/node/resource/systemd"
 	"example.org/classicha.git/heartbeatd/node/writes"
@@ -100,4 +101,13 @@ func TestWithClassicFilesOKNeedsTheStatusOfEachResource(t *testing.T) {
 	if v := a.view(); v.Health.Severity == health.OK || service() == proof.Passed || a.calls("a2 start") != starts || a.calls("a2 stop") != stops {
 		t.Errorf("the status is %+v, with the calls:\n%s", v.Health, readFile(t, a.dir+"/calls"))
 	}
+}
+
+func TestThePortsOfARemovedVirtualIPAreForgotten(t *testing.T) {
+	t.Parallel()
+	n := newTestNode(t, mediatest.NewHub(1), "node1")
+	n.write("haext.cf", "proofs yes\n", 0o644)
+	n.write("../lib/hb_ports", `["192.0.2.10:80"]`, 0o600)
+	n.boot(options{})
+	n.until("the new list", func() bool { return strings.TrimSpace(readFile(t, n.paths.State+"/hb_ports")) == "null" })
 }
