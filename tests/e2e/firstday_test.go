@@ -34,7 +34,7 @@ func TestFirstCluster(t *testing.T) {
 	}
 	types(p, p.A, "hb_ra info IPaddr2", 0, `^resource.d:IPaddr2  /etc/ha.d/resource.d/IPaddr2  IPaddr2::`)
 	types(p, p.A, "hb_init -y --node node1=192.168.77.1 --node node2=192.168.77.2 --vip 192.168.77.100/24 --service page", 0,
-		`(?s)^Warning: The data directories of page are unknown[^\n]*\nExpect an outage [^\n]*\n/etc/ha.d/ha.cf  haresources  authkeys  haext.cf: written for node1 and node2\n.*\n  node1: +ha_propagate\n.*\n  node1: +hb check --peer all\n$`)
+		`(?s)^Found for page:\n  data +unknown\n  check +its status\nWarning: The data directories of page are unknown[^\n]*\nExpect an outage [^\n]*\n/etc/ha.d/ha.cf  haresources  authkeys  haext.cf: written for node1 and node2\n.*\n  node1: +ha_propagate\n.*\n  node1: +hb check --peer all\n$`)
 	// Not --join: that writes drbd.conf too, and outside of ha.d the nodes have the /etc of this machine.
 	types(p, p.A, "ha_propagate -y node2", 0, "node2  haresources copied")
 	types(p, p.A, "hb_keygen -f -o /etc/ha.d/authkeys && hb_check --peer all", 2, `FAIL +files +authkeys has different keys on node2`)

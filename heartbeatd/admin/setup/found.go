@@ -151,6 +151,9 @@ func (a *Answers) Found(differences func(path string) string) (lines []string) {
 			}
 			data = append(data, dir)
 		}
+		if len(data) == 0 && l.Gaps.Data {
+			data = []string{"unknown"}
+		}
 		add("data", cmp.Or(strings.Join(data, " "), "none"))
 		for i, name := range l.Config {
 			add([]string{"files", ""}[min(i, 1)], name, " ", differences(name))
