@@ -38,7 +38,7 @@ With --size, the mirror is in a new file, which is /var/lib/drbd/SERVICE.img unl
 It refuses directories that omit data which the service's settings or StateDirectory= name, or which it has open for writing, unless --unmirrored names it.
 It then stops the services, copies their data onto the mirror, verifies the copy, and starts the group.
 The original data stays below the mount point; see THE ORIGINAL DATA in hb_init(8).
-If no service listens on the virtual IP, the verb finishes its work, says what is left to do, and exits with 1.
+If no service listens on the virtual IP, the verb finishes its work and says what is left to do.
 
 Unless the service is known to sync before it answers, the writes in its directories become synchronous; see sync_writes in haext.cf(5).
 --async declines that. --sync applies to the whole file system instead, and so also slows a database on it.

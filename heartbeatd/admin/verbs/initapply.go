@@ -66,6 +66,7 @@ func (i *initializing) bringUp(ctx context.Context, r *initRecord, list initFile
 	i.summarize(ctx, s.Job)
 	finishGroups(ctx, i.Session, "")
 	i.expected = expectations{}
+	i.excuseNewGroups(ctx)
 	return i.requireWorking(ctx)
 }
 

@@ -83,6 +83,16 @@ func (c *call) noteGroups(ctx context.Context) {
 	}
 }
 
+// excuseNewGroups lets a service that has never listened on its virtual IP be configured after the setup, as finishGroups advises.
+func (c *call) excuseNewGroups(ctx context.Context) {
+	v, _ := c.status(ctx)
+	for _, g := range v.Groups {
+		if _, known := c.expected[groupID(v, g)]; !known && c.expected != nil && notListening(v, g.Key) != "" {
+			c.expected[groupID(v, g)] = expectation{Excused: []string{overview.Unreachable}}
+		}
+	}
+}
+
 // answerFor takes the excuses from a group that the verb is to start, restart or move.
 func (e expectations) answerFor(v cluster.View, g cluster.GroupView) {
 	if found, ok := e[groupID(v, g)]; ok {

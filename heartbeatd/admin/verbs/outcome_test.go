@@ -151,10 +151,12 @@ func TestTuneIsNotBlamedForWhatItsProofsReveal(t *testing.T) {
 	})
 }
 
-func TestInitFailsIfNoClientCanConnect(t *testing.T) {
+func TestInitOnlyWarnsIfTheServiceHasNeverListenedOnItsVirtualIP(t *testing.T) {
 	inBubble(t, servers, func(t *testing.T, w *hosttest.World) {
 		w.Nodes["a"].OnlyLocalhost = []string{"db"}
-		fails(t, w, initA+initB+initDB, "all steps are done, but group db is unreachable on a")
+		if out, err := hbWith(w, "a", hosttest.Fault{}, initA+initB+initDB); err != nil || !strings.Contains(out, "hb restart db") {
+			t.Fatalf("got %v:\n%s", err, out)
+		}
 		runs("db", "a")(t, w)
 	})
 }

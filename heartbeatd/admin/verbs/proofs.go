@@ -103,6 +103,7 @@ func notListening(v cluster.View, key string) string {
 func (c *call) concludeAddition(ctx context.Context, service string, err error) error {
 	if err == nil && !c.Preview && !c.has("resume") {
 		finishGroups(ctx, c.Session, service)
+		c.excuseNewGroups(ctx)
 	}
 	return c.conclude(ctx, err)
 }

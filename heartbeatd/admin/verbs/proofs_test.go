@@ -12,12 +12,12 @@ import (
 
 const addNotesWithVIP = "add notes --disk=/dev/sdd:" + notesDir + " --vip=192.0.2.30/24 -y"
 
-func TestAddFailsIfTheServiceDoesNotListenOnItsVirtualIP(t *testing.T) {
+func TestAddWarnsUntilTheServiceListensOnItsVirtualIP(t *testing.T) {
 	inBubble(t, withNotes, func(t *testing.T, w *hosttest.World) {
 		w.Nodes["a"].OnlyLocalhost = []string{"notes"}
-		for _, adds := range []bool{true, false} { // The repetition changes nothing.
+		for range 2 {
 			out, err := hbWith(w, "a", hosttest.Fault{}, addNotesWithVIP)
-			if (err != nil) != adds || !strings.Contains(out, "hb restart notes") || w.RunsOn(notesUnit) != "a" {
+			if err != nil || !strings.Contains(out, "hb restart notes") || w.RunsOn(notesUnit) != "a" {
 				t.Fatalf("got %v, and the service runs on %q:\n%s", err, w.RunsOn(notesUnit), out)
 			}
 		}
