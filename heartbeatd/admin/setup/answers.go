@@ -377,6 +377,9 @@ func (a *Answers) SetDisk(s string) error {
 		if dir = path.Clean(dir); slices.Contains(systemDirs, dir) || strings.HasPrefix(dir, "/dev/") {
 			return fmt.Errorf("%s is a system directory and cannot be the mount point; use the service's data directory, such as /srv/data", dir)
 		}
+		if err := refuseIdentity(dir); err != nil {
+			return err
+		}
 		if services.Within(dir, a.Local...) {
 			return fmt.Errorf("%s is to be mirrored, but --unmirrored covers it; name only what stays on each node's own disk", dir)
 		}

@@ -39,8 +39,18 @@ func absolutePaths(s string) (paths []string, err error) {
 // AddSame takes files or directories that must be equal on all nodes, separated by commas.
 func (c *Corrections) AddSame(s string) error {
 	paths, err := absolutePaths(s)
+	for _, name := range paths {
+		err = cmp.Or(err, refuseIdentity(name))
+	}
 	c.Same = append(c.Same, paths...)
 	return err
+}
+
+func refuseIdentity(name string) error {
+	if own := services.Identity(name); own != "" {
+		return fmt.Errorf("%s cannot belong to a group, because each node must keep its own %s; name only the files of the service", name, own)
+	}
+	return nil
 }
 
 // AddPerNode takes files or directories of which each node keeps its own.

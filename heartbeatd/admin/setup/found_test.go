@@ -62,3 +62,16 @@ func TestAFileThatNamesTheNodeNeedsTheOperatorsWord(t *testing.T) {
 		}
 	}
 }
+
+func TestNoOptionTakesTheIdentityOfANode(t *testing.T) {
+	for name, refused := range map[string]bool{
+		"/etc/ssh": true, "/etc/systemd/network/": true, "/etc/netplan/50.yaml": true, "/etc/hostname": true, "/etc/passwd": true,
+		"/etc/ssh/sftp_host_key": false, "/etc/systemd/system/app.service": false, "/etc/letsencrypt": false,
+	} {
+		for option, err := range map[string]error{"--same": withPostfix(t).AddSame(name), "--disk": withPostfix(t).SetDisk("/dev/sdb:" + name)} {
+			if (err != nil) != refused {
+				t.Errorf("%s with %s: got %v", option, name, err)
+			}
+		}
+	}
+}

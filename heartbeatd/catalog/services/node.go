@@ -2,6 +2,7 @@ package services
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -56,3 +57,16 @@ var nodeFile = regexp.MustCompile(`^/etc/(` +
 
 // BelongsToNode reports whether a setup must leave a path alone, although a service uses it.
 func BelongsToNode(name string) bool { return nodeFile.MatchString(name) }
+
+var identity = strings.Fields(`/etc/hostname /etc/machine-id /etc/passwd /etc/shadow /etc/group /etc/gshadow /etc/fstab /etc/crypttab /root/.ssh
+	/etc/ssh/ssh_host_rsa_key /etc/ssh/ssh_host_ecdsa_key /etc/ssh/ssh_host_ed25519_key
+	/etc/network /etc/netplan /etc/systemd/network /etc/NetworkManager /etc/sysconfig/network-scripts`)
+
+// Identity returns the name, keys, accounts, disks or network settings of a node that a clean path has or is part of, or "".
+// Not even the operator's word makes those part of a group.
+func Identity(name string) string {
+	if i := slices.IndexFunc(identity, func(own string) bool { return Within(name, own) || Within(own, name) }); i >= 0 {
+		return identity[i]
+	}
+	return ""
+}
