@@ -109,6 +109,12 @@ A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic f
 Or the active node runs PostgreSQL beside the unused data of a later major version.`,
 	},
 	{
+		Kind: "data_owner_unknown", Severity: Warning, Traits: OwnWords | Advisory, Runbook: "the-standby-is-not-ready",
+		Next: []Step{{Text: "Create the account with that ID on the active node, or delete it on {node} too"},
+			{Text: `If no service depends on the names, add "proofs_exclude owners" to haext.cf instead`}},
+		Manual: "A user that owns data on a mirror exists only on the standby, so the service may refuse that user.",
+	},
+	{
 		Kind: "data_owner_missing", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "the-standby-is-not-ready",
 		Causes: []Effect{effect(SameSubject, "drill_failed")},
 		Next: []Step{{Text: "Give each account the same ID on both nodes. To see the names and the commands, run", Command: "hb check --peer=all"},

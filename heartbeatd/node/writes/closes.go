@@ -21,7 +21,7 @@ const (
 	// renameTime lets a writer rename or delete its temporary file before the name is read.
 	renameTime = time.Second
 	maxWaiting = 256
-	// restShare keeps the watch at a twentieth of a CPU while other programs close many files. The kernel drops the excess.
+	// restShare keeps each reader at a twentieth of a CPU while other programs write many files. The kernel drops the excess.
 	restShare = 20
 	// startTime is how long a service may write the files that it makes again at each start.
 	startTime = 10 * time.Second
@@ -36,7 +36,8 @@ type Close struct {
 // CloseWatch receives an event for each file that any process has closed after writing.
 type CloseWatch struct {
 	*os.File
-	waiting atomic.Int32
+	waiting  atomic.Int32
+	creators creators
 }
 
 // WatchCloses covers the local disks that are mounted now. It needs CAP_SYS_ADMIN.
@@ -45,13 +46,15 @@ func WatchCloses() (*CloseWatch, error) {
 	if err != nil {
 		return nil, fmt.Errorf("fanotify: %w", err)
 	}
-	disks := newStorage(nil)
+	w, disks := &CloseWatch{File: os.NewFile(uintptr(fd), "fanotify")}, newStorage(nil) //nolint:gosec // A descriptor is positive.
+	w.creators.open()
 	for _, m := range disks.own {
 		if disks.kindOf(m) == localDisk && !disks.isLayer(m) {
 			_ = unix.FanotifyMark(fd, unix.FAN_MARK_ADD|unix.FAN_MARK_FILESYSTEM, unix.FAN_CLOSE_WRITE, unix.AT_FDCWD, m.Mountpoint) // The others are still watched.
+			w.creators.mark(m.Mountpoint)
 		}
 	}
-	return &CloseWatch{File: os.NewFile(uintptr(fd), "fanotify")}, nil //nolint:gosec // A descriptor is positive.
+	return w, nil
 }
 
 // InCgroups returns the index of the service that has a process in one of its cgroups, or -1. It misses a process that
@@ -62,6 +65,9 @@ func InCgroups(cgroups [][]string) func(pid int) int {
 
 // Run reports the files of the services' processes, from several goroutines, until the watch is closed.
 func (w *CloseWatch) Run(serviceOf func(pid int) int, report func(Close)) error {
+	go w.creators.run(serviceOf)
+	defer w.creators.close()
+	var budget throttle
 	for buffer := make([]byte, 64*unix.FAN_EVENT_METADATA_LEN); ; {
 		n, err := w.Read(buffer)
 		if errors.Is(err, os.ErrClosed) {
@@ -72,16 +78,28 @@ func (w *CloseWatch) Run(serviceOf func(pid int) int, report func(Close)) error 
 		_, _ = binary.Decode(buffer[:n], binary.NativeEndian, events) // The kernel returns whole events.
 		for _, e := range events {
 			if _, known := service[e.Pid]; !known {
-				service[e.Pid] = serviceOf(int(e.Pid))
+				service[e.Pid] = w.creators.serviceOf(e.Pid, serviceOf)
 			}
 			if e.Fd >= 0 {
 				w.judge(os.NewFile(uintptr(e.Fd), ""), service[e.Pid], report)
 			}
 		}
-		if time.Sleep(restShare * time.Since(began)); err != nil { // The file of one event could not be opened.
+		if budget.spend(time.Since(began)); err != nil { // The file of one event could not be opened.
 			time.Sleep(10 * time.Millisecond)
 		}
 	}
+}
+
+// throttle allows a short burst, because a process may end before a pause does.
+type throttle struct{ paidAt time.Time }
+
+func (t *throttle) spend(work time.Duration) {
+	const burst = 200 * time.Millisecond
+	if now := time.Now(); t.paidAt.Before(now) {
+		t.paidAt = now
+	}
+	t.paidAt = t.paidAt.Add(restShare * work)
+	time.Sleep(time.Until(t.paidAt) - burst)
 }
 
 func (w *CloseWatch) judge(f *os.File, service int, report func(Close)) {

@@ -3,6 +3,7 @@ package writes
 import (
 	"os"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -27,6 +28,41 @@ func TestFilesThatAreOpenOnlyForAMoment(t *testing.T) {
 			}
 		case <-time.After(time.Minute):
 			t.Fatalf("the file was not seen, only %v", seen)
+		}
+	}
+	must(t, w.Close())
+	must(t, <-ended)
+}
+
+func TestAWriterThatHasEndedBeforeItsCloseIsRead(t *testing.T) {
+	disks(t)
+	w, err := WatchCloses()
+	if err != nil {
+		t.Skip(err)
+	}
+	var gone atomic.Bool
+	closes, ended := make(chan Close, 1024), make(chan error)
+	go func() {
+		ended <- w.Run(func(pid int) int {
+			if pid != os.Getpid() || gone.Swap(true) {
+				return -1
+			}
+			return 0
+		}, func(c Close) { closes <- c })
+	}()
+	f, err := os.Create("/srv/mail")
+	must(t, err)
+	for deadline := time.Now().Add(time.Minute); w.creators.serviceOf(int32(os.Getpid()), func(int) int { return -1 }) < 0; time.Sleep(time.Millisecond) { //nolint:gosec // A PID fits.
+		if time.Now().After(deadline) {
+			t.Fatal("the creator of the file was not noted")
+		}
+	}
+	must(t, f.Close())
+	for c := (Close{}); c != (Close{0, "/srv/mail"}); {
+		select {
+		case c = <-closes:
+		case <-time.After(time.Minute):
+			t.Fatal("the file was not reported")
 		}
 	}
 	must(t, w.Close())

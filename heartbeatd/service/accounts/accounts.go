@@ -1,9 +1,9 @@
 // Package accounts finds out whether two nodes have the same accounts for the files on a mirror. The active node sends only a
 // summary, because a heartbeat has no room for the names of hundreds of users:
 //
-//	USER-IDS/GROUP-IDS/CHECKSUM    as in 105.1000-1400/8.107/5f3a9c01
+//	USER-IDS/GROUP-IDS/CHECKSUM[/NAMELESS]    as in 105.1000-1400/8.107/5f3a9c01/1500
 //
-// It has the IDs that own files and have a name on the active node, and a checksum of those names.
+// It has the IDs that own files and have a name on the active node, a checksum of those names, and the users without one.
 package accounts
 
 import (
@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	maxEntries, maxPerDir = 4096, 1024
-	maxRanges             = 12 // The lowest IDs count.
+	maxEntries, maxPerDir  = 4096, 1024
+	maxRanges, maxNameless = 12, 4 // The lowest IDs count.
 	// systemd picks the IDs of DynamicUser= from this range, and changes the owner of the files at each start.
 	firstDynamic, lastDynamic = 61184, 65535
 )
@@ -96,14 +96,20 @@ func list(dir string) []string {
 	return names
 }
 
-// Summarize runs on the active node. It returns "" if no ID has a name.
+// Summarize runs on the active node. It returns "" if there are no IDs to compare.
 func Summarize(ctx context.Context, ids [2][]uint32, lookup Lookup) (string, error) {
 	var parts [2][]string
+	var nameless []string
 	sum := crc32.NewIEEE()
 	for i, database := range databases {
 		names, err := lookup(ctx, database, ids[i])
 		if err != nil {
 			return "", err
+		}
+		for _, id := range ids[i] {
+			if i == 0 && names[id] == "" && len(nameless) < maxNameless {
+				nameless = append(nameless, fmt.Sprint(id))
+			}
 		}
 		for named := slices.Sorted(maps.Keys(names)); len(named) > 0 && len(parts[i]) < maxRanges; {
 			n := 1
@@ -120,14 +126,36 @@ func Summarize(ctx context.Context, ids [2][]uint32, lookup Lookup) (string, err
 			parts[i], named = append(parts[i], text), named[n:]
 		}
 	}
-	if len(parts[0])+len(parts[1]) == 0 {
+	if len(parts[0])+len(parts[1])+len(nameless) == 0 {
 		return "", nil
 	}
-	return fmt.Sprintf("%s/%s/%08x", strings.Join(parts[0], "."), strings.Join(parts[1], "."), sum.Sum32()), nil
+	text := fmt.Sprintf("%s/%s/%08x/%s", strings.Join(parts[0], "."), strings.Join(parts[1], "."), sum.Sum32(), strings.Join(nameless, "."))
+	return strings.TrimSuffix(text, "/"), nil
+}
+
+// cutNameless returns a summary without its last part, and the IDs of that part.
+func cutNameless(summary string) (named string, nameless []uint32) {
+	parts := strings.SplitN(summary, "/", 4)
+	if len(parts) < 4 {
+		return summary, nil
+	}
+	return strings.Join(parts[:3], "/"), parse(parts[3])[0]
+}
+
+// OnlyHere runs on a standby. It returns a user that owns files and that the active node lacks, or "".
+func OnlyHere(ctx context.Context, summary string, lookup Lookup) (string, error) {
+	_, ids := cutNameless(summary)
+	names, err := lookup(ctx, databases[0], ids)
+	if len(names) == 0 {
+		return "", err
+	}
+	id := slices.Min(slices.Collect(maps.Keys(names)))
+	return fmt.Sprintf("%s with the ID %d", names[id], id), nil
 }
 
 // Compare runs on a standby. It returns the rest of a sentence about that node, or "" if it has the same accounts.
 func Compare(ctx context.Context, summary string, lookup Lookup) (difference string, _ error) {
+	summary, _ = cutNameless(summary)
 	ids := parse(summary)
 	own, err := Summarize(ctx, ids, func(ctx context.Context, database string, wanted []uint32) (map[uint32]string, error) {
 		names, err := lookup(ctx, database, wanted)
@@ -137,7 +165,7 @@ func Compare(ctx context.Context, summary string, lookup Lookup) (difference str
 		return names, err
 	})
 	switch {
-	case err != nil, own == summary:
+	case err != nil, own == summary, len(ids[0])+len(ids[1]) == 0:
 		return "", err
 	case difference == "":
 		return "has another user or group under one of its IDs", nil

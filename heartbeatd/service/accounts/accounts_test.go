@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -19,8 +20,13 @@ func (a directory) lookup(_ context.Context, database string, ids []uint32) (map
 func TestCompare(t *testing.T) {
 	users, groups := map[uint32]string{1000: "alice", 1001: "bob", 5000: "vmail"}, map[uint32]string{8: "mail"}
 	summary, err := Summarize(t.Context(), [2][]uint32{{777, 1000, 1001, 5000}, {8}}, directory{"passwd": users, "group": groups}.lookup)
-	if err != nil || summary[:len(summary)-8] != "1000-1001.5000/8/" {
-		t.Fatalf("got %q, %v; an ID without a name must be left out", summary, err)
+	if err != nil || !strings.HasPrefix(summary, "1000-1001.5000/8/") || !strings.HasSuffix(summary, "/777") {
+		t.Fatalf("got %q, %v; an ID without a name must come last", summary, err)
+	}
+	for want, standby := range map[string]map[uint32]string{"": users, "erin with the ID 777": {777: "erin"}} {
+		if got, err := OnlyHere(t.Context(), summary, directory{"passwd": standby}.lookup); got != want || err != nil {
+			t.Errorf("got %q, %v; want %q", got, err, want)
+		}
 	}
 	for want, standby := range map[string]directory{
 		"":                             {"passwd": users, "group": {8: "mail", 9: "news"}},
@@ -57,7 +63,8 @@ func FuzzSummary(f *testing.F) {
 	f.Add("105.1000-1400/8/5f3a9c01")
 	f.Add("1-4294967295")
 	f.Fuzz(func(t *testing.T, summary string) {
-		if ids := parse(summary); len(ids[0])+len(ids[1]) > 8*maxEntries {
+		named, nameless := cutNameless(summary)
+		if ids := parse(named); len(nameless) > 4*maxEntries || len(ids[0])+len(ids[1]) > 8*maxEntries {
 			t.Errorf("%q has too many IDs", summary)
 		}
 	})

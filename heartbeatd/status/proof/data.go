@@ -90,9 +90,6 @@ func (d Data) judge(t *Tracker, p *Probe) (f finding) {
 	}
 	for _, s := range d.Services {
 		for _, file := range s.Closed {
-			if !t.Current() {
-				break
-			}
 			if m.place, dirs = SomeLocal, append(dirs, file.Dir); f.kind == "" {
 				f, m.blamed = finding{kind: KindMaybeUnmirrored, names: file.names(), text: s.Name + " has written a file outside its mirror, which a failover would leave on " + t.node}, s.Name
 			}

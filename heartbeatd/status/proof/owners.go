@@ -37,6 +37,7 @@ func (Owners) pause(time.Time, *Probe) time.Duration { return ownersEvery }
 // Accounts is the Result of looking up Target.Owners on a standby.
 type Accounts struct {
 	Difference string // This continues a sentence about the standby.
+	OnlyHere   string // The active node lacks this user.
 	Error      string
 }
 
@@ -47,6 +48,8 @@ func (a Accounts) judge(t *Tracker, p *Probe) finding {
 		return finding{kind: KindMissing, grace: startTime, text: fmt.Sprintf("the owners of the data of group %s cannot be looked up on %s: %s", label, t.node, a.Error)}
 	case a.Difference != "":
 		return finding{kind: KindOwnerMissing, text: fmt.Sprintf("the data of group %s would lose its owner in a failover: %s %s", label, t.node, a.Difference)}
+	case a.OnlyHere != "":
+		return finding{kind: KindOwnerUnknown, grace: startTime, text: fmt.Sprintf("data of group %s has no owner on %s: the user %s exists only on %s", label, p.owner, a.OnlyHere, t.node)}
 	}
 	return finding{}
 }
@@ -71,7 +74,7 @@ func (t *Tracker) ownerTargets(now time.Time, v *cluster.View, g int) []Target {
 	return nil
 }
 
-var ownersField = regexp.MustCompile(`^u[0-9a-f./-]{1,400}$`)
+var ownersField = regexp.MustCompile(`^u[0-9a-f./-]{1,600}$`)
 
 func parseOwners(fields []string) string {
 	if i := slices.IndexFunc(fields, ownersField.MatchString); i >= 0 {

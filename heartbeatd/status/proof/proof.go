@@ -83,6 +83,7 @@ const (
 	KindExpiring         = "certificate_expiring"
 	KindExpired          = "certificate_invalid"
 	KindOtherVersion     = "database_version_differs"
+	KindOwnerUnknown     = "data_owner_unknown"
 	KindOwnerMissing     = "data_owner_missing"
 	KindOldCollation     = "collation_outdated"
 )

@@ -54,6 +54,12 @@ func TestAMissingOwnerOfTheDataDisprovesTheFailover(t *testing.T) {
 	if v := &p.nodes[0].view; v.Groups[0].Proofs[3].State != proof.Failed || proof.ObjectionTo(v, v.Groups[0], "b").Reason == "" {
 		t.Errorf("a switchover is accepted, or the proof holds: %+v", v.Groups[0].Proofs[3])
 	}
+	p.accounts = proof.Accounts{OnlyHere: "vmail with the ID 5000"}
+	p.run(40)
+	p.want(t, health.Warning, "has no owner on a: the user vmail with the ID 5000 exists only on b")
+	if v := &p.nodes[0].view; proof.ObjectionTo(v, v.Groups[0], "b").Reason != "" {
+		t.Error("a switchover to the node that has the user is refused")
+	}
 	p.accounts = proof.Accounts{}
 	p.run(20)
 	p.want(t, health.OK, "")

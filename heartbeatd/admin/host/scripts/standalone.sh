@@ -64,7 +64,7 @@ retire_cluster() {
 	rm -f hb_init.state hb_init.answers
 	sync -f .
 	cd "$state" || exit
-	rm -f hb_peers hb_peer_addresses hb_ports hb_fences hb_left hb_maintenance hb_no_quorum hb_quorum hb_bucket hb_promises hb_watchdog_drills hb_copies hb_counter hb_encrypt hostcache delhostcache
+	rm -f hb_peers hb_peer_addresses hb_ports hb_local_files hb_fences hb_left hb_maintenance hb_no_quorum hb_quorum hb_bucket hb_promises hb_watchdog_drills hb_copies hb_counter hb_encrypt hostcache delhostcache
 	rm -rf changes
 	sync -f .
 }

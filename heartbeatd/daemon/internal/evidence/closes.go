@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -34,6 +36,34 @@ type closeWatch struct {
 	files map[int][]string // by service
 }
 
+// Strays has the files that each service has written outside its mirror and closed. Nothing shows them a second time, so
+// they must outlast a reload. It is safe for concurrent use.
+type Strays struct {
+	Collects atomic.Bool // Otherwise new files wait, because their warning would stop the rolling upgrade of 0.6.0.
+
+	mu        sync.Mutex
+	byService map[string][]string
+}
+
+// Set replaces the files of a service.
+func (s *Strays) Set(service string, files []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.byService == nil {
+		s.byService = map[string][]string{}
+	}
+	if s.byService[service] = files; len(files) == 0 {
+		delete(s.byService, service)
+	}
+}
+
+// All returns a copy, by service.
+func (s *Strays) All() map[string][]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.byService)
+}
+
 // takeCloses returns the new files of each service, and keeps the watch running.
 func (h *Host) takeCloses(w *closeWatch, list []writes.Service) map[int][]string {
 	var cgroups [][]string
@@ -55,6 +85,9 @@ func (h *Host) takeCloses(w *closeWatch, list []writes.Service) map[int][]string
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if w.files != nil && !h.Strays.Collects.Load() {
+		return nil
+	}
 	files := w.files
 	w.files = map[int][]string{}
 	return files

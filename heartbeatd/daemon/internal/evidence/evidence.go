@@ -35,6 +35,7 @@ type Settings struct {
 // Host is this node. Its methods may be called from any goroutine.
 type Host struct {
 	Settings // They must be set before the first probe.
+	Strays   Strays
 
 	plan   proof.Plan
 	groups []resource.Group

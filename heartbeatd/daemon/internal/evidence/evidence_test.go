@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"context"
 	"net"
 	"os"
 	"os/exec"
@@ -13,7 +14,9 @@ import (
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/network/sockets"
+	"example.org/classicha.git/heartbeatd/node/resource"
 	"example.org/classicha.git/heartbeatd/node/syncflags"
+	"example.org/classicha.git/heartbeatd/node/writes"
 	"example.org/classicha.git/heartbeatd/status/proof"
 	"example.org/classicha.git/tests/kit/sickfs"
 	"example.org/classicha.git/tests/kit/testkit"
@@ -157,4 +160,18 @@ func TestTheFirstUploadBesideSQLiteDoesNotWaitForTheNextTest(t *testing.T) {
 	h.space(t.Context(), dir)
 	must(t, sh(`lsattr -ld "$0" | grep -q Synchronous_Directory_Updates; echo text >"$0/upload"`))
 	must(t, sh(`for i in $(seq 200); do lsattr -l "$0/upload" | grep -q Synchronous_Updates && exit; sleep 0.05; done; false`))
+}
+
+type stoppedService struct{ Units }
+
+func (stoppedService) Writers(context.Context, resource.Group) ([]writes.Service, error) {
+	return []writes.Service{{Name: "ftpd"}}, nil
+}
+
+func TestFilesOutsideTheMirrorAreRememberedWhileTheServiceIsStopped(t *testing.T) {
+	h := New(proof.Plan{Groups: []proof.Group{{}}}, make([]resource.Group, 1), stoppedService{}, (*exec.Cmd).Start)
+	h.Strays.Set("ftpd", []string{"/srv/upload"})
+	if d := h.data(t.Context(), 0); d.Error != "" || !slices.Equal(h.Strays.All()["ftpd"], []string{"/srv/upload"}) {
+		t.Errorf("got %+v, and the files %v", d, h.Strays.All())
+	}
 }

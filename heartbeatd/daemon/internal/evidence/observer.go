@@ -44,7 +44,6 @@ type observer struct {
 // observed is what the last observation has found on local disks.
 type observed struct {
 	certain, linked []writes.File
-	closed          []string
 }
 
 // request is the argument of that child. It has Files, Ports or Databases.
@@ -142,9 +141,9 @@ func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
 	if len(o.last) != len(list) {
 		o.last = make([]observed, len(list))
 	}
-	closed := h.takeCloses(&o.closed, list)
+	closed, strays := h.takeCloses(&o.closed, list), h.Strays.All()
 	for i := range list {
-		list[i].Known, list[i].Closed = o.last[i].certain, slices.Concat(o.last[i].closed, closed[i])
+		list[i].Known, list[i].Closed = o.last[i].certain, slices.Concat(strays[list[i].Name], closed[i])
 	}
 	var usage []writes.Usage
 	query := writes.Query{Services: list, Mirrored: h.plan.Moving, Exclude: h.plan.Exclude}
@@ -164,9 +163,12 @@ func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
 		for _, f := range slices.Concat(last.linked, u.Local) {
 			s.Local = append(s.Local, proof.LocalFile{Path: f.Path, Dir: f.Dir, Certain: f.Certain})
 		}
-		last.closed = nil
+		var kept []string
 		for _, f := range u.Closed {
-			last.closed, s.Closed = append(last.closed, f.Path), append(s.Closed, proof.LocalFile{Path: f.Path, Dir: f.Dir})
+			kept, s.Closed = append(kept, f.Path), append(s.Closed, proof.LocalFile{Path: f.Path, Dir: f.Dir})
+		}
+		if u.Running {
+			h.Strays.Set(u.Service, kept)
 		}
 		d.Services = append(d.Services, s)
 	}

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"context"
 
 	"example.org/classicha.git/heartbeatd/service/accounts"
@@ -31,8 +32,9 @@ func (h *Host) dataOwners(ctx context.Context, group int) proof.Owners {
 
 func compareAccounts(ctx context.Context, summary string) proof.Accounts {
 	difference, err := accounts.Compare(ctx, summary, accounts.Getent)
-	if err != nil {
+	onlyHere, lookupErr := accounts.OnlyHere(ctx, summary, accounts.Getent)
+	if err := cmp.Or(err, lookupErr); err != nil {
 		return proof.Accounts{Error: err.Error()}
 	}
-	return proof.Accounts{Difference: difference}
+	return proof.Accounts{Difference: difference, OnlyHere: onlyHere}
 }

@@ -4,6 +4,7 @@ package proofs
 
 import (
 	"context"
+	"maps"
 	"net/netip"
 	"net/url"
 	"os/exec"
@@ -54,7 +55,8 @@ type Prober struct {
 	troubles    []problem.Trouble
 	belowMounts []problem.Trouble
 	containers  []problem.Trouble
-	shutDown    []string // This node has notes about the XFS on these mount points.
+	shutDown    []string            // This node has notes about the XFS on these mount points.
+	strays      map[string][]string // This is what their file has.
 }
 
 // New returns a Prober that has nothing to probe until Start.
@@ -79,6 +81,10 @@ func (s *Prober) Start(groups []resource.Group, monitored func(group, resource i
 	s.host, s.tracker = evidence.New(plan, groups, runner, start), proof.Tracker{Plan: plan}
 	s.statuses = newStatusAsker(plan, groups, probe.New(runner, s.StartScript))
 	s.tracker.Served = statefile.Load[[]netip.AddrPort](s.Files, s.portsFile())
+	s.strays = statefile.Load[map[string][]string](s.Files, s.straysFile())
+	for service, files := range s.strays {
+		s.host.Strays.Set(service, files)
+	}
 	s.host.Settings = evidence.Settings{ConfDir: s.ConfDir, RunDir: s.RunDir, ShutdownNotes: filepath.Join(s.StateDir, fsdamage.NotesDir), URLs: map[int][]string{},
 		Media: s.Conf.HA.Media, Spawn: func(f func(context.Context)) { s.Loop.Go(func() { f(s.Loop.Context()) }) }}
 	for _, w := range slices.Concat(ext.Same, ext.PerNode) {
@@ -155,6 +161,17 @@ func (s *Prober) Report(now time.Time) {
 	if report, due := s.tracker.Report(now, s.Conf.HA.Keepalive); due && !s.Ending() {
 		s.Step(report)
 		s.savePorts()
+		s.saveStrays()
+	}
+}
+
+func (s *Prober) straysFile() string { return filepath.Join(s.StateDir, "hb_local_files") }
+
+func (s *Prober) saveStrays() {
+	s.host.Strays.Collects.Store(s.tracker.Current())
+	if strays := s.host.Strays.All(); !maps.EqualFunc(strays, s.strays, slices.Equal) {
+		s.strays = strays
+		s.Files.SaveJSON(s.straysFile(), "the files outside the mirrors", strays)
 	}
 }
 
