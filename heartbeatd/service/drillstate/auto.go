@@ -35,6 +35,8 @@ type Inputs struct {
 	Busy   string // A package manager or a verb is running.
 }
 
+const portsStamp = 3 // This is an index of Inputs.Stamps.
+
 // role is what the node does with a group.
 type role uint8
 
@@ -99,7 +101,9 @@ func (t *Tracker) observeChanges(now time.Time, stamps [4]uint32) {
 	for i, stamp := range stamps {
 		if stamp != 0 && t.stamps[i] != 0 && stamp != t.stamps[i] {
 			t.started = realStart{}
-			t.need(now)
+			if t.need(now); i == portsStamp {
+				t.portsChanged = now
+			}
 		}
 		t.stamps[i] = cmp.Or(stamp, t.stamps[i])
 	}
@@ -140,6 +144,12 @@ func (t *Tracker) observeRole(now time.Time, v *cluster.View, g cluster.GroupVie
 // and works without the mirror's data and on other ports too.
 func (t *Tracker) Refuted() bool {
 	return t.started.refutes == t.last.failure() && t.last.Outcome == Failed && !slices.Contains([]Fault{FileSystem, Data, Ports}, t.last.Fault)
+}
+
+// comparedOldPorts reports whether the last drill has missed a port that the active node may no longer have, as between
+// hb apply and the restart of the service.
+func (t *Tracker) comparedOldPorts() bool {
+	return t.last.Fault == Ports && t.last.began().Before(t.portsChanged)
 }
 
 // nextQuick is when a drill without a check of the file system is due, or zero. A failed drill is repeated, because not

@@ -202,3 +202,12 @@ func TestARealStartOnOtherPortsRefutesNothing(t *testing.T) {
 		t.Error("the failure no longer counts")
 	}
 }
+
+func TestARestartOnTheNewPortEndsTheWarningAboutTheOldOne(t *testing.T) {
+	n := newNode(t)
+	n.yields = Result{Outcome: Failed, Fault: Ports, Reason: "nothing listens"}
+	n.want(40*time.Second, "q drill_failed")
+	n.in.Stamps[portsStamp]++
+	n.want(5*time.Second, "")
+	n.want(time.Minute, "q drill_failed")
+}

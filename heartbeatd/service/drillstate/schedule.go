@@ -69,6 +69,8 @@ type Tracker struct {
 	neededSince time.Time // of the first change that no drill has covered, or zero
 	spent       time.Time // each drill moves it ahead; see burst
 	started     realStart
+
+	portsChanged time.Time // on the active node
 }
 
 // Observe takes the cluster state, and what File.Load has returned.
@@ -190,7 +192,7 @@ func (t *Tracker) Troubles(now time.Time, node string) (list []problem.Trouble) 
 	if t.Drill.Auto {
 		limit = autoMissedAfter
 	}
-	if t.last.Outcome == Failed && !t.Refuted() {
+	if t.last.Outcome == Failed && !t.Refuted() && !t.comparedOldPorts() {
 		add(KindFailed, "failed "+roughAge(now.Sub(t.last.Ended)), t.last.Reason)
 	}
 	switch next := t.next(now); {

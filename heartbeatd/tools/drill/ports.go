@@ -22,15 +22,15 @@ func (a agent) comparePorts(ctx context.Context, started time.Time) bool {
 	}
 	return perform("ports of the services", func() event {
 		if lack := awaitSockets(ctx, a.job.OwnerSockets, started); lack != "" {
-			return event{Kind: failed, Fault: drillstate.Ports, Text: lack, Output: []string{
-				"(compare the service's files on both nodes; if you have changed its ports, restart it on the active node)",
+			return event{Kind: failed, Fault: drillstate.Ports, Text: lack + " (after a change of the ports, run hb restart)", Output: []string{
+				"(otherwise compare the service's files on both nodes)",
 				`(if it opens that port only with a network, add the port to "proofs_exclude" in haext.cf)`}}
 		}
 		return event{Kind: succeeded}
 	})
 }
 
-// awaitSockets allows the grace time of a monitor for opening a port, and shortGrace for opening it on further addresses.
+// awaitSockets allows the grace time of a monitor for opening a port, and shortGrace once the services have chosen theirs.
 func awaitSockets(ctx context.Context, want []cluster.SocketView, started time.Time) string {
 	for deadline := started.Add(monitor.DefaultRule().Grace); ; {
 		var listeners []proof.Listener
@@ -39,14 +39,21 @@ func awaitSockets(ctx context.Context, want []cluster.SocketView, started time.T
 		}
 		have := proof.SocketsOf(listeners)
 		lack := proof.Lacks(have, want)
-		isOpen := func(s cluster.SocketView) bool {
-			return slices.ContainsFunc(have, func(o cluster.SocketView) bool { return o.Port == s.Port && o.Protocol == s.Protocol })
-		}
-		if soon := time.Now().Add(shortGrace); soon.Before(deadline) && !slices.ContainsFunc(want, func(s cluster.SocketView) bool { return !isOpen(s) }) {
+		if soon := time.Now().Add(shortGrace); soon.Before(deadline) && hasChosenPorts(have, want) {
 			deadline = soon
 		}
 		if lack == "" || time.Now().After(deadline) || !pace.Sleep(ctx, checkPause/4) {
 			return lack
 		}
 	}
+}
+
+// hasChosenPorts reports whether all wanted ports are open, or another one is in the place of a missing one.
+func hasChosenPorts(have, want []cluster.SocketView) bool {
+	without := func(list, other []cluster.SocketView) []cluster.SocketView {
+		return slices.DeleteFunc(slices.Clone(list), func(s cluster.SocketView) bool {
+			return slices.ContainsFunc(other, func(o cluster.SocketView) bool { return o.Port == s.Port && o.Protocol == s.Protocol })
+		})
+	}
+	return len(without(want, have)) <= len(without(have, want))
 }
