@@ -111,8 +111,9 @@ func (h history) administration() []action {
 
 func (h history) serviceDamage() []action {
 	const (
-		firewall  = `nft "add table ip p$PORT; add chain ip p$PORT in { type filter hook input priority 0; }; add rule ip p$PORT in iif != lo tcp dport $PORT tcp flags syn drop"`
-		useInodes = "mountpoint $DIR; mkdir -p $DIR/many; cd $DIR/many; seq $(($(stat -f -c %d .) + 50)) | xargs touch 2>/dev/null || :"
+		firewall = `nft "add table ip p$PORT; add chain ip p$PORT in { type filter hook input priority 0; }; add rule ip p$PORT in iif != lo tcp dport $PORT tcp flags syn drop"`
+		// With synchronous writes, each of the files would wait for a commit.
+		useInodes = "mountpoint $DIR; mkdir -p $DIR/many; chattr -DS $DIR/many 2>/dev/null || :; cd $DIR/many; seq $(($(stat -f -c %d .) + 50)) | xargs touch 2>/dev/null || :"
 	)
 	all, databases := h.services, slices.DeleteFunc(slices.Clone(h.services), func(s service) bool { return s == notes })
 	return []action{
