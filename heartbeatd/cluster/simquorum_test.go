@@ -34,12 +34,19 @@ type simQuorum struct {
 var quorumMutations = []mutation.Rule{mutation.HearingIsEnough, mutation.TakeAtOnce, mutation.IgnoreRefusal, mutation.GoOnAlone, mutation.GoOnUnasked, mutation.TakeLinesAtOnce, mutation.CountWhoLeft, mutation.JoinUnheard, mutation.StopCounts}
 
 // TestSimulationBucket covers the timing of the requests. Package quorum explores the reads and writes of the object.
-func TestSimulationBucket(t *testing.T) {
-	runSimulation(t, func(seed uint64, m mutation.Rule, tracing bool) *simWorld {
-		w := newSimWorld(seed, m, tracing)
-		w.poll = 20 * time.Second
-		return w
-	})
+func TestSimulationBucket(t *testing.T) { runSimulation(t, newBucketWorld) }
+
+func newBucketWorld(seed uint64, m mutation.Rule, tracing bool) *simWorld {
+	w := newSimWorld(seed, m, tracing)
+	w.poll = 20 * time.Second
+	return w
+}
+
+// In this seed, a machine is reloaded with "no_quorum freeze" just after a pause in which it has lost the vote.
+func TestAChangeOfNoQuorumDoesNotOverruleTheVote(t *testing.T) {
+	if w := newBucketWorld(1799423639, mutation.None, false).play(); len(w.errs) > 0 {
+		t.Error(w.errs[0])
+	}
 }
 
 func (w *simWorld) drawQuorum() {

@@ -45,6 +45,12 @@ func (vt *Tally) allHear() bool {
 	})
 }
 
+// mayOverlap reports whether the vote may still have to decide which node keeps a group. With other lines, it would not.
+func (vt *Tally) mayOverlap() bool {
+	p := vt.roster.Partner()
+	return p != nil && (vt.NeedsVote(p) || vt.OverlapEvidence(p).Decide() == arbiter.Outvoted && vt.groups.RunsSomething())
+}
+
 // ApplyChange applies changed no_quorum and witness lines (haext 2.2) once all nodes are in contact. Until then the old lines
 // hold, because the peers rely on the announced stop time and must use the same witness.
 func (vt *Tally) ApplyChange() {
@@ -53,7 +59,7 @@ func (vt *Tally) ApplyChange() {
 		return
 	}
 	if !vt.cfg.Mutated(mutation.TakeLinesAtOnce) {
-		if !vt.life.Joined || vt.life.Stopping() || vt.witness.Writing() || !vt.allHear() {
+		if !vt.life.Joined || vt.life.Stopping() || vt.witness.Writing() || !vt.allHear() || vt.mayOverlap() {
 			if !vt.pendingLogged && vt.clock.Due(vt.clock.Started.Add(vt.cfg.Deadtime)) {
 				vt.pendingLogged = true
 				vt.log.Warnf("%s", PendingText)
