@@ -27,7 +27,8 @@ var removeVerb = verb{
 	Details: `This verb stops a group, takes it out of the configuration, and starts it again as a plain service on the node on which it ran.
 The current data stays on that node's disk. The unit standalone-GROUP.service mounts it and adds the virtual IP at each boot.
 A socket, timer or path unit of the group waits for that unit. The other groups keep running.
-If a service does not start, the verb fails; fix the cause, and repeat it.
+If a service does not start, the verb fails, and the status is CRITICAL until the service runs. Fix the cause, and repeat the verb.
+If the service is no longer needed, repeat it with --leave-stopped.
 
 On the peer, the service stays disabled, and a drop-in keeps it from starting on stale data. The peer's disk keeps the data as it was
 at the removal. Neither disk is part of a mirror any longer.
@@ -47,10 +48,13 @@ For a service whose "hb add" is not finished, the verb goes back to the original
 		{Name: "all", Help: "remove all groups, and go back to one server"},
 		{Name: "keep", Value: "NODE", Help: "the node that keeps the services"},
 		{Name: "revert", Help: "give up a failed \"hb add\" even if the service\nmay have written to the mirror"},
+		{Name: "leave-stopped", Help: "end a removal whose service does not start"},
 		{Name: "resume", Help: "only finish a removal that was interrupted"},
 	},
 	Run: func(ctx context.Context, c *call) error { return c.remove(ctx) },
 }
+
+var errLeaveStopped = usageError("--leave-stopped is only for a group that has left the cluster, and whose service has not started")
 
 // removalRecord is the name under which a removal is stored.
 const removalRecord = "remove"
@@ -124,6 +128,8 @@ func (c *call) remove(ctx context.Context) error {
 		return err
 	case c.has("all") == (len(c.Args) > 0):
 		return usageError("name one group, or give --all")
+	case c.has("leave-stopped") && (c.has("all") || !old.NotRunning || !old.isOf(c.Args[0])):
+		return errLeaveStopped
 	case c.has("keep") && !slices.Contains(c.Nodes, keep):
 		return usageError("--keep: unknown node %q; the nodes are %s", keep, change.List(c.Nodes))
 	case adding.Job != nil && c.has("all"):
@@ -170,11 +176,15 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 	switch {
 	case unknown == nil && c.has("resume") && !slices.Contains(conf.Stopped, i):
 		return c.endResume(ctx, "Group "+old.Groups[0].Name+" is not stopped, so it stays in the cluster.", c.forgetRemoval)
+	case unknown == nil && c.has("leave-stopped"):
+		return errLeaveStopped
 	case unknown == nil:
 	case adding.has(c.Args[0]):
 		return c.abandonAddition(ctx, adding)
 	case old.committed():
 		return c.continueRemoval(ctx, old, append(c.dissolveSteps(old), c.startSteps(old)...))
+	case c.has("leave-stopped"):
+		return c.Do(ctx, []run.Step{{Text: "No longer report that " + old.Groups[0].Name + " is down. Its data stays on " + old.Keeper + ".", Run: c.endOutage}})
 	case old.NotRunning && old.isOf(c.Args[0]):
 		return c.doRemoval(ctx, old, c.startSteps(old))
 	case old.Stage == removalDone && old.isOf(c.Args[0]):

@@ -222,11 +222,35 @@ func TestRemoveReportsAServiceThatDoesNotStart(t *testing.T) {
 			if runs("web", "a")(t, w); a.Mounts["/srv/web"] != other {
 				t.Fatalf("web runs on %s, want %s", a.Mounts["/srv/web"], other)
 			}
+			if line == "remove db -y" && stopNoteOn(a).Troubles(&cluster.View{Node: "a"}, idleMachine{}) == nil {
+				t.Fatal("db is down, and the status is OK")
+			}
 			a.Units["db.service"].Broken = false
 			hb(t, w, "a", line)
 			runAlone("a", "db")(t, w)
+			if note := stopNoteOn(a); note != nil {
+				t.Errorf("the note %+v stays", note)
+			}
 		})
 	}
+}
+
+func TestRemoveGivesUpAServiceThatDoesNotStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := pair(t)
+		a := w.Nodes["a"]
+		a.Units["db.service"].Broken = true
+		if _, err := hbWith(w, "a", hosttest.Fault{}, "remove db --leave-stopped -y"); err == nil {
+			t.Fatalf("the option was accepted for a group of the cluster: %v", err)
+		}
+		if _, err := hbWith(w, "a", hosttest.Fault{}, "remove db -y"); err == nil || !strings.Contains(err.Error(), "hb remove db --leave-stopped") {
+			t.Fatalf("the error does not name the way out: %v", err)
+		}
+		hb(t, w, "b", "remove db --leave-stopped -y")
+		if note := stopNoteOn(a); note != nil {
+			t.Errorf("the note %+v stays", note)
+		}
+	})
 }
 
 // The record is the one that version 0.2.0 has left when it was killed after the group had left the configuration.

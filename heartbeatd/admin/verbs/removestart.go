@@ -91,7 +91,7 @@ func (c *call) startSteps(r *removal) (steps []run.Step) {
 // endRemoval follows the last start. The cluster is free for other work even if a service does not run.
 func (c *call) endRemoval(ctx context.Context, r *removal, failure error) error {
 	end := c.endOutage
-	if failure != nil && c.has("resume") { // Nobody has seen the failure, so the daemon must report it.
+	if failure != nil { // The note stays, so that the daemons report the outage.
 		end = c.disarmResume
 	}
 	if err := end(ctx); err != nil {
@@ -107,7 +107,11 @@ func (c *call) endRemoval(ctx context.Context, r *removal, failure error) error 
 	if err := c.advanceRemoval(ctx, r, stage); err != nil || failure == nil {
 		return errors.Join(failure, err)
 	}
-	return fmt.Errorf("%w\n%s has the current data; %w", failure, r.Keeper, errNotRunning)
+	err := fmt.Errorf("%w\n%s has the current data; %w", failure, r.Keeper, errNotRunning)
+	if r.All {
+		return err
+	}
+	return fmt.Errorf("%w\nIf the service is no longer needed, run \"hb remove %s --leave-stopped\"", err, r.Groups[0].Name)
 }
 
 // startAlone starts a group, now and at each boot.
