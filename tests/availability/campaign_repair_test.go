@@ -2,6 +2,7 @@ package availability
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -73,14 +74,23 @@ var (
 	lastResort = regexp.MustCompile(`--force|--off|discard|invalidate|^hb node add|^hb disk grow| [A-Z]{3,}\b`)
 	neverAsks  = regexp.MustCompile(`^hb (check|cleanup|link|maint|standby|takeover)\b`)
 	inWarning  = regexp.MustCompile(`run "(systemctl restart [^"]+)"`) // A check can print a step of its own.
+	needsFsck  = regexp.MustCompile(`the file system (\S+) is damaged`)
 	nodeName   = regexp.MustCompile(`serv-[ab]`)
 )
+
+// fsck is the runbook's procedure for a damaged file system, without the snapshot.
+const fsck = `words=$(sed -e :a -e '/\\$/{N;s/\\\n//;ba}' /etc/ha.d/haresources | grep -F '::%s::')
+res=$(echo "$words" | grep -oP 'drbddisk::\K\S+'); dev=$(drbdadm sh-dev $res)
+hb stop -y drbddisk::$res; drbdadm primary $res; e2fsck -fy $dev || e2fsck -fn $dev; drbdadm secondary $res; hb start -y drbddisk::$res`
 
 // remedies returns the printed commands that an operator would run, each with its node.
 func (r report) remedies() (list []advice) {
 	for _, problem := range r.Problems {
 		if m := inWarning.FindStringSubmatch(problem.Text); m != nil && problem.Kind == "service_degraded" {
 			list = append(list, advice{Command: m[1], Node: nodeName.FindString(problem.Text)})
+		}
+		if m := needsFsck.FindStringSubmatch(problem.Text); m != nil {
+			list = append(list, advice{Command: fmt.Sprintf(fsck, m[1]), Node: r.Node})
 		}
 		for _, step := range problem.Next {
 			if step.Command == "" || onlyShows.MatchString(step.Command) || lastResort.MatchString(step.Command) {
