@@ -1,6 +1,7 @@
 package writes
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+	"golang.org/x/time/rate"
 
 	"example.org/classicha.git/heartbeatd/catalog/services"
 )
@@ -67,7 +69,7 @@ func InCgroups(cgroups [][]string) func(pid int) int {
 func (w *CloseWatch) Run(serviceOf func(pid int) int, report func(Close)) error {
 	go w.creators.run(serviceOf)
 	defer w.creators.close()
-	var budget throttle
+	budget := newThrottle()
 	for buffer := make([]byte, 64*unix.FAN_EVENT_METADATA_LEN); ; {
 		n, err := w.Read(buffer)
 		if errors.Is(err, os.ErrClosed) {
@@ -90,16 +92,13 @@ func (w *CloseWatch) Run(serviceOf func(pid int) int, report func(Close)) error 
 	}
 }
 
-// throttle allows a short burst, because a process may end before a pause does.
-type throttle struct{ paidAt time.Time }
+// throttle has a token for each microsecond of work. It allows a short burst, because a process may end before a pause does.
+type throttle struct{ tokens *rate.Limiter }
 
-func (t *throttle) spend(work time.Duration) {
-	const burst = 200 * time.Millisecond
-	if now := time.Now(); t.paidAt.Before(now) {
-		t.paidAt = now
-	}
-	t.paidAt = t.paidAt.Add(restShare * work)
-	time.Sleep(time.Until(t.paidAt) - burst)
+func newThrottle() throttle { return throttle{rate.NewLimiter(1e6/restShare, 10_000)} }
+
+func (t throttle) spend(work time.Duration) {
+	_ = t.tokens.WaitN(context.Background(), min(int(work.Microseconds()), t.tokens.Burst())) // Only more than the burst fails.
 }
 
 func (w *CloseWatch) judge(f *os.File, service int, report func(Close)) {

@@ -46,7 +46,7 @@ func (c *creators) close() { _ = c.events.Close() }
 
 // run returns after close.
 func (c *creators) run(serviceOf func(pid int) int) {
-	var budget throttle
+	budget := newThrottle()
 	for buffer := make([]byte, 4096); ; {
 		n, err := c.events.Read(buffer)
 		if err != nil {
