@@ -46,6 +46,8 @@ type Target struct {
 	Peer    netip.Addr    // If it is valid, it replaces the virtual IP of Port.
 	Expects time.Duration // The peer tests the same port of this node within this time.
 	Owners  string        // With OfAccounts, this is the active node's Owners.Summary.
+
+	AllCurrent bool // The shell sets this to Tracker.Current when it starts the probe.
 }
 
 // Probe is repeated for as long as its group stays on the same node.

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -39,8 +38,6 @@ type closeWatch struct {
 // Strays has the files that each service has written outside its mirror and closed. Nothing shows them a second time, so
 // they must outlast a reload. It is safe for concurrent use.
 type Strays struct {
-	Collects atomic.Bool // Otherwise new files wait, because their warning would stop the rolling upgrade of 0.6.0.
-
 	mu        sync.Mutex
 	byService map[string][]string
 }
@@ -64,8 +61,8 @@ func (s *Strays) All() map[string][]string {
 	return maps.Clone(s.byService)
 }
 
-// takeCloses returns the new files of each service, and keeps the watch running.
-func (h *Host) takeCloses(w *closeWatch, list []writes.Service) map[int][]string {
+// renewWatch keeps the watch running.
+func (h *Host) renewWatch(w *closeWatch, list []writes.Service) {
 	var cgroups [][]string
 	for _, s := range list {
 		cgroups = append(cgroups, slices.DeleteFunc(slices.Clone(s.Cgroups), func(cgroup string) bool { return len(cgroup) < 2 }))
@@ -83,14 +80,26 @@ func (h *Host) takeCloses(w *closeWatch, list []writes.Service) map[int][]string
 			h.followCloses(leased, w, cgroups)
 		})
 	}
+}
+
+// take returns the new files of each service.
+func (w *closeWatch) take() map[int][]string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.files != nil && !h.Strays.Collects.Load() {
-		return nil
-	}
 	files := w.files
-	w.files = map[int][]string{}
+	w.files = nil
 	return files
+}
+
+func (w *closeWatch) add(c writes.Close) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.files == nil {
+		w.files = map[int][]string{}
+	}
+	if list := w.files[c.Service]; len(list) < maxCloses && !slices.Contains(list, c.Path) {
+		w.files[c.Service] = append(list, c.Path)
+	}
 }
 
 // followCloses returns at once where the kernel refuses fanotify, as in a container.
@@ -105,11 +114,9 @@ func (h *Host) followCloses(ctx context.Context, w *closeWatch, cgroups [][]stri
 	}
 	defer context.AfterFunc(ctx, func() { _ = output.Close() })()
 	for events, e := json.NewDecoder(output), (writes.Close{}); events.Decode(&e) == nil; {
-		w.mu.Lock()
-		if list := w.files[e.Service]; w.files != nil && len(list) < maxCloses && !slices.Contains(list, e.Path) && !services.Within(e.Path, slices.Concat(h.Compared, h.plan.Exclude)...) {
-			w.files[e.Service] = append(list, e.Path)
+		if !services.Within(e.Path, slices.Concat(h.Compared, h.plan.Exclude)...) {
+			w.add(e)
 		}
-		w.mu.Unlock()
 	}
 	_ = proc.Wait(ctx, cmd)
 }

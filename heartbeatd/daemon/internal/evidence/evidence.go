@@ -63,7 +63,7 @@ func New(plan proof.Plan, groups []resource.Group, units Units, start func(*exec
 func (h *Host) Probe(ctx context.Context, t proof.Target) proof.Result {
 	switch {
 	case t.Aspect == proof.OfData:
-		return h.data(ctx, t.Group)
+		return h.data(ctx, t)
 	case t.Aspect == proof.OfRoutes:
 		return routes(h.plan.Groups[t.Group].VIPs)
 	case t.Aspect == proof.OfCertificates:

@@ -171,7 +171,7 @@ func (stoppedService) Writers(context.Context, resource.Group) ([]writes.Service
 func TestFilesOutsideTheMirrorAreRememberedWhileTheServiceIsStopped(t *testing.T) {
 	h := New(proof.Plan{Groups: []proof.Group{{}}}, make([]resource.Group, 1), stoppedService{}, (*exec.Cmd).Start)
 	h.Strays.Set("ftpd", []string{"/srv/upload"})
-	if d := h.data(t.Context(), 0); d.Error != "" || !slices.Equal(h.Strays.All()["ftpd"], []string{"/srv/upload"}) {
+	if d := h.data(t.Context(), proof.Target{}); d.Error != "" || !slices.Equal(h.Strays.All()["ftpd"], []string{"/srv/upload"}) {
 		t.Errorf("got %+v, and the files %v", d, h.Strays.All())
 	}
 }

@@ -130,7 +130,8 @@ func (h *Host) writers(ctx context.Context, group int) ([]writes.Service, error)
 	return h.units.Writers(ctx, h.groups[group])
 }
 
-func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
+func (h *Host) data(ctx context.Context, t proof.Target) (d proof.Data) {
+	group := t.Group
 	list, err := h.writers(ctx, group)
 	if err != nil {
 		return proof.Data{Error: "systemd does not answer"}
@@ -141,7 +142,12 @@ func (h *Host) data(ctx context.Context, group int) (d proof.Data) {
 	if len(o.last) != len(list) {
 		o.last = make([]observed, len(list))
 	}
-	closed, strays := h.takeCloses(&o.closed, list), h.Strays.All()
+	h.renewWatch(&o.closed, list)
+	var closed map[int][]string
+	if t.AllCurrent { // Otherwise the files wait, because their warning would stop the rolling upgrade of 0.6.0.
+		closed = o.closed.take()
+	}
+	strays := h.Strays.All()
 	for i := range list {
 		list[i].Known, list[i].Closed = o.last[i].certain, slices.Concat(strays[list[i].Name], closed[i])
 	}

@@ -123,9 +123,11 @@ func (s *Prober) Show(v *cluster.View, core proof.Core) {
 	for _, p := range start {
 		ctx, cancel := context.WithCancel(s.Loop.Context())
 		s.running[p] = cancel
+		target := p.Target
+		target.AllCurrent = s.tracker.Current()
 		s.Loop.Go(func() {
 			defer cancel()
-			result := s.examine(ctx, p.Target)
+			result := s.examine(ctx, target)
 			s.Loop.Call(func() {
 				delete(s.running, p)
 				if s.tracker.Done(time.Now(), p, result) {
@@ -168,7 +170,6 @@ func (s *Prober) Report(now time.Time) {
 func (s *Prober) straysFile() string { return filepath.Join(s.StateDir, "hb_local_files") }
 
 func (s *Prober) saveStrays() {
-	s.host.Strays.Collects.Store(s.tracker.Current())
 	if strays := s.host.Strays.All(); !maps.EqualFunc(strays, s.strays, slices.Equal) {
 		s.strays = strays
 		s.Files.SaveJSON(s.straysFile(), "the files outside the mirrors", strays)
