@@ -19,7 +19,7 @@ import (
 func RunUndecided(seed uint64, f Factory, verbose io.Writer) (Stats, error) {
 	c := &corruption{blocks: map[volumeBlock]*corruptBlock{}}
 	c.w = newWorld(seed, func(cfg replica.Config, seed uint64) Core {
-		return &corruptCore{Core: f(cfg, seed), c: c, reads: map[uint64]volumeBlock{}, storing: map[uint64]int{}}
+		return &corruptCore{Core: f(cfg, seed), c: c, reads: map[uint64]replica.Disk{}, storing: map[uint64]int{}}
 	}, verbose, func(w *world) {
 		w.crowd()
 		p := &w.p
@@ -115,9 +115,9 @@ func (c *corruption) each(vol int, sector uint64, size uint32, f func(*corruptBl
 type corruptCore struct {
 	Core
 	c       *corruption
-	reads   map[uint64]volumeBlock // of a verify, under way
-	found   []*corruptBlock        // by a verify, and not due yet
-	storing map[uint64]int         // the volume of each flush and metadata write that is under way
+	reads   map[uint64]replica.Disk // of a verify, under way
+	found   []*corruptBlock         // by a verify, and not due yet
+	storing map[uint64]int          // the volume of each flush and metadata write that is under way
 }
 
 // node is the index of the node that runs this core.
@@ -150,7 +150,7 @@ func (x *corruptCore) Step(now time.Time, ev replica.Event) []replica.Action {
 		switch a := a.(type) {
 		case replica.Disk:
 			if a.Digest != "" && x.node() == 1 {
-				x.reads[a.ID] = volumeBlock{a.Vol, a.Sector / perBlock}
+				x.reads[a.ID] = a
 			}
 			if a.Op == replica.Flush {
 				x.storing[a.ID] = a.Vol
@@ -225,13 +225,16 @@ func (x *corruptCore) follow(ev replica.Event) replica.Event {
 	case replica.MetaDone:
 		delete(x.storing, e.ID)
 	case replica.DiskDone:
-		at, ok := x.reads[e.ID]
+		corrupt := false
+		if read, ok := x.reads[e.ID]; ok {
+			c.each(read.Vol, read.Sector, read.Size, func(*corruptBlock) { corrupt = true })
+		}
 		delete(x.reads, e.ID)
 		delete(x.storing, e.ID)
 		if !e.OK {
 			c.release() // a block that cannot be read needs no decision
 			x.found = nil
-		} else if ok && c.blocks[at] != nil {
+		} else if corrupt {
 			e.Digest = slices.Clone(e.Digest)
 			e.Digest[0] ^= 0x55
 			return e
