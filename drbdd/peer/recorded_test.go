@@ -195,7 +195,7 @@ func play(t *testing.T, tp tape) int {
 	want := bytes.TrimPrefix(tp.wantData[:end], wire.Initial.AppendHeader(nil, wire.CmdInitialData, 0, 0))
 	own := wire.OwnFeatures(wire.AllFeatures)
 	kernels := own
-	kernels.Ordered, kernels.Confirms, kernels.Images = false, false, false // all that is ours alone
+	kernels.Ordered, kernels.Confirms, kernels.Images, kernels.Wide = false, false, false, false // all that is ours alone
 	want = bytes.Replace(want, kernels.Append(nil), own.Append(nil), 1)
 	have := make([]byte, len(want))
 	_ = data.SetReadDeadline(time.Now().Add(5 * time.Second))

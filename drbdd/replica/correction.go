@@ -60,10 +60,10 @@ func (b *backing) differingChunks() (n uint64) {
 	return n
 }
 
-// hashChunk passes the hashes of a chunk to done, without reading the blocks that are known to be bad. After an error
+// hashChunk passes the hashes of a chunk to done, and whether it is known to be empty, without reading the blocks that are known to be bad. After an error
 // it calls failed instead, and later writes wait until that calls leave. It calls neither once wanted returns false.
-func (b *backing) hashChunk(chunk uint64, wanted func() bool, failed func(sector uint64, size uint32, leave func()), done func(*chunksum.Copy)) {
-	v, first, data := b.v, chunk*chunksum.Blocks, new(chunksum.Copy)
+func (b *backing) hashChunk(chunk uint64, wanted func() bool, failed func(sector uint64, size uint32, leave func()), done func(data *chunksum.Copy, empty bool)) {
+	v, first, data, empty := b.v, chunk*chunksum.Blocks, new(chunksum.Copy), true
 	var readFrom func(i uint64)
 	readFrom = func(i uint64) {
 		for ; i < chunksum.Blocks && b.media.isBad(first+i, 1); i++ {
@@ -76,11 +76,12 @@ func (b *backing) hashChunk(chunk uint64, wanted func() bool, failed func(sector
 		n = min(n, uint64(b.maxBio)/chunksum.BlockSize)
 		sector, size := v.blockRange(first+i, n)
 		if size == 0 {
-			done(data)
+			done(data, empty)
 			return
 		}
-		v.readOrdered(b, Disk{Op: Read, Sector: sector, Size: size, Digest: chunksum.Algorithm}, wanted, func(d DiskDone, leave func()) {
+		v.readOrdered(b, Disk{Op: Read, Sector: sector, Size: size, Digest: chunksum.Algorithm, WantZeroes: v.r.peer.dialect.Wide}, wanted, func(d DiskDone, leave func()) {
 			v.r.free(d.Buf)
+			empty = empty && d.Zeroes
 			if d.failed() {
 				failed(sector, size, leave)
 				return

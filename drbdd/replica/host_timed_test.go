@@ -39,11 +39,12 @@ type timedSetup struct {
 	evictAfter time.Duration
 	scrubEvery time.Duration
 	unordered  bool // Each node assumes that its peer, like a kernel, may let a read overtake a write.
+	narrow     bool // The peer is drbdd 0.6.0.
 }
 
 func (s timedSetup) dialect() wire.Dialect {
 	d := drbddPeer
-	d.Ordered = !s.unordered
+	d.Ordered, d.Wide = !s.unordered, !s.unordered && !s.narrow
 	return d
 }
 

@@ -98,7 +98,7 @@ func (v *volume) gotUnreadable(sector uint64, size uint32) {
 		return
 	}
 	t.remove(x)
-	t.pace.Arrived(x.pages(), v.r.sched.Now().Sub(x.asked))
+	t.pace.Arrived(x.pages(), x.asked, v.r.sched.Now())
 	t.singly.Add(metadata.Difference{First: sector / 8, N: x.pages()})
 	v.peerOrder.Leave(x.span)
 	if t.scope.active() {

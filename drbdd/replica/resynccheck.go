@@ -124,7 +124,7 @@ func (x *chunkCheck) start() {
 	b := x.disk
 	x.tries++
 	b.sums.LookUp(x.chunk, x.scope.active, func(own chunksum.Sum) {
-		b.hashChunk(x.chunk, x.scope.active, x.readFailed, func(data *chunksum.Copy) {
+		b.hashChunk(x.chunk, x.scope.active, x.readFailed, func(data *chunksum.Copy, _ bool) {
 			x.report = chunkReport{Copy: *data, LastTry: x.tries > repairTries}
 			x.report.History = b.sums.History(x.chunk)
 			if x.report.History == chunksum.Unchanged {

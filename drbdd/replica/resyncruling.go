@@ -77,7 +77,7 @@ func (t *syncTarget) postpone(x *rsBlock) {
 		return
 	}
 	t.remove(x)
-	t.pace.Arrived(x.pages(), t.v.r.sched.Now().Sub(x.asked))
+	t.pace.Arrived(x.pages(), x.asked, t.v.r.sched.Now())
 	t.v.peerOrder.Leave(x.span)
 	t.askOn()
 	t.checkEnd()
@@ -91,7 +91,7 @@ func (v *volume) gotDispute(head mediaHead, source *chunkReport) {
 	}
 	b := t.disk
 	b.sums.LookUp(chunk, t.scope.active, func(own chunksum.Sum) {
-		rule := func(data *chunksum.Copy) {
+		rule := func(data *chunksum.Copy, _ bool) {
 			report := &chunkReport{Copy: *data}
 			report.History = b.sums.History(chunk)
 			if report.History == chunksum.Unchanged || source.History != chunksum.Unchanged && b.sums.UsesExpired(chunk) {
@@ -105,7 +105,7 @@ func (v *volume) gotDispute(head mediaHead, source *chunkReport) {
 		b.hashChunk(chunk, t.scope.active, func(_ uint64, _ uint32, leave func()) {
 			leave()
 			if t.scope.active() {
-				rule(&chunksum.Copy{Unreadable: ^uint64(0)}) // The resync rewrites the bad blocks.
+				rule(&chunksum.Copy{Unreadable: ^uint64(0)}, false) // The resync rewrites the bad blocks.
 			}
 		}, rule)
 	})

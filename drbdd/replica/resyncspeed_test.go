@@ -86,7 +86,8 @@ func TestResyncBesideAWriter(t *testing.T) {
 		pause time.Duration
 		want  float64
 	}{
-		"defaults":                  {lan(), 0, 250 * kib},
+		"c-min-rate":                {with(lan(), minRate(240)), 0, 240 * kib},
+		"100 writes per second":     {lan(), 10 * time.Millisecond, 100 * mib},
 		"c-min-rate 0":              {with(lan(), minRate(0)), 0, 100 * mib},
 		"1 Gbit/s":                  {with(slowLAN, minRate(50*kib)), 0, 50 * mib},
 		"fixed rate":                {with(lan(), func(o *replica.DiskOptions) { o.PlanAhead, o.ResyncRate, o.MinRate = 0, 100*kib, 0 }), 0, 100 * mib},
@@ -107,6 +108,57 @@ func TestResyncBesideAWriter(t *testing.T) {
 			if slowest > 5*w.percentile(50) || w.percentile(50) > 2*usual {
 				t.Errorf("want a ratio of at most 5, and a p50 of at most %s", 2*usual)
 			}
+		})
+	}
+}
+
+// Without c-min-rate, the resync and an application that never pauses both get a good part of the disks.
+func TestResyncSharesTheTime(t *testing.T) {
+	slow := lan()
+	slow.disk = channel{bytesPerSecond: 100e6, latency: 4 * time.Millisecond}
+	for name, c := range map[string]struct {
+		setup timedSetup
+		depth uint64
+		least float64 // bytes per second
+	}{
+		"one writer":      {lan(), 1, 60e6},
+		"eight writers":   {lan(), 8, 60e6},
+		"slow disks":      {slow, 1, 5e6},
+		"long round trip": {wan(gigabit / 5), 8, 2e6},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := startTimedResync(t, with(c.setup, func(o *replica.DiskOptions) { o.MaxRate = 300 * kib }))
+			w := p.startWriter(c.depth, 0)
+			p.run(3 * time.Second)
+			w.latencies = nil
+			rate := p.resyncRate(2 * time.Second)
+			beside := len(w.latencies)
+			p.target.command(replica.PauseSync{On: true})
+			p.run(time.Second)
+			w.latencies = nil
+			p.run(2 * time.Second)
+			kept := float64(beside) / float64(len(w.latencies))
+			t.Logf("the resync moves %.0f MB/s, and the writer keeps %.2f of its rate", rate/1e6, kept)
+			if rate < c.least || kept < 0.6 {
+				t.Errorf("want at least %.0f MB/s and 0.6", c.least/1e6)
+			}
+		})
+	}
+}
+
+func TestZeroesDoNotCountAgainstTheRate(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*replica.DiskOptions)
+		want   float64
+	}{
+		"defaults":   {func(*replica.DiskOptions) {}, 400e6},
+		"c-min-rate": {func(o *replica.DiskOptions) { o.MinRate = 10 * kib }, 100 * mib},
+		"fixed rate": {func(o *replica.DiskOptions) { o.PlanAhead, o.ResyncRate = 0, 10*kib }, 10 * mib},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := with(lan(), c.change)
+			s.empty = s.size
+			expectRate(t, startTimedResync(t, s).resyncRate(5*time.Second), c.want)
 		})
 	}
 }
@@ -164,5 +216,34 @@ func TestResyncDoesNotSendZeroes(t *testing.T) {
 	t.Logf("%d KiB were sent, and the resync was %.1f times as fast as the link", sent/kib, speed)
 	if sent < 100*mib || sent > 102*mib || speed < 5 {
 		t.Error("want the 100 MiB of data on the link, and at least 5 times its speed")
+	}
+}
+
+// A verify and a scrub read both disks at the same time. Beside 0.6.0, they send the small requests that it accepts.
+func TestComparisonsOfAnIdleMirror(t *testing.T) {
+	for name, c := range map[string]struct {
+		verb   replica.Verb
+		narrow bool
+		least  float64
+	}{
+		"verify":              {replica.Verify{}, false, 340e6},
+		"scrub":               {replica.ScrubCmd{}, false, 340e6},
+		"verify beside 0.6.0": {replica.Verify{}, true, 90e6},
+		"scrub beside 0.6.0":  {replica.ScrubCmd{}, true, 90e6},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := lan()
+			s.size, s.empty, s.narrow, s.net.VerifyAlg = 256*mib, 250*mib, c.narrow, "crc32c"
+			p := startTimedResync(t, s)
+			p.runUntil("the resync has ended", func(v replica.VolumeView) bool { return v.Conn == wire.Connected })
+			p.run(5 * time.Second)
+			compares := func(v replica.VolumeView) bool { return v.Conn == wire.VerifyT || v.Scrub.Running }
+			p.source.command(c.verb)
+			p.runUntil("it has begun", compares)
+			rate := float64(s.size) / p.runUntil("it has ended", func(v replica.VolumeView) bool { return !compares(v) }).Seconds()
+			if t.Logf("%.0f MB/s", rate/1e6); rate < c.least {
+				t.Errorf("want at least %.0f MB/s", c.least/1e6)
+			}
+		})
 	}
 }

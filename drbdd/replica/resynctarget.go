@@ -6,7 +6,6 @@ import (
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/internal/pace"
 	"example.org/classicha.git/drbdd/replica/internal/rangelock"
-	"example.org/classicha.git/drbdd/replica/rate"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -69,10 +68,10 @@ func (t *syncTarget) paceOptions() pace.Options {
 // paceOptions are the options that set the speed of a resync or a verify.
 func (b *backing) paceOptions() pace.Options {
 	o := b.opts
-	return pace.Options{MinRate: o.MinRate, Params: rate.Params{
-		ResyncRate: o.ResyncRate, PlanAhead: o.PlanAhead, DelayTarget: o.DelayTarget,
+	return pace.Options{
+		MinRate: o.MinRate, ResyncRate: o.ResyncRate, PlanAhead: o.PlanAhead, DelayTarget: o.DelayTarget,
 		FillTarget: o.FillTarget, MaxRate: o.MaxRate, MaxBuffers: b.v.r.net.MaxBuffers,
-	}}
+	}
 }
 
 // find returns the request for a range, or nil if there is none. t may be nil.
@@ -153,9 +152,8 @@ func (t *syncTarget) wants(bit uint64) bool {
 	return bit < t.disk.meta.Bitmap().Bits() && t.disk.meta.Bitmap().Test(bit) && !t.skip[bit]
 }
 
-// maxPiece is the size in bytes of the largest resync request.
-func (t *syncTarget) maxPiece() uint64 {
-	v := t.v
+// maxPiece is the size in bytes of the largest request of a resync or a verify.
+func (v *volume) maxPiece() uint64 {
 	if v.peer.maxBio >= 4096 {
 		return uint64(min(v.maxIO(), v.peer.maxBio))
 	}
@@ -166,7 +164,7 @@ func (t *syncTarget) maxPiece() uint64 {
 // the next multiple of thin blocks, even if the rate allows fewer: the target can only discard whole units.
 func (t *syncTarget) thinPiece(bit, thin uint64) uint32 {
 	bm := t.disk.meta.Bitmap()
-	end := min(bit-bit%thin+thin, bit+t.maxPiece()/4096, (bit|4095)+1, bm.Bits()) // not beyond a resync extent
+	end := min(bit-bit%thin+thin, bit+t.v.maxPiece()/4096, (bit|4095)+1, bm.Bits()) // not beyond a resync extent
 	next := bit + 1
 	for next < end && t.wants(next) {
 		next++
@@ -176,7 +174,7 @@ func (t *syncTarget) thinPiece(bit, thin uint64) uint32 {
 
 // piece is how many bytes from a set bit on are asked for at once (section 13).
 func (t *syncTarget) piece(bit, pages uint64) uint32 {
-	maxBio := t.maxPiece()
+	maxBio := t.v.maxPiece()
 	size, align := uint64(4096), uint(1)
 	for size+4096 <= maxBio && size/4096 < pages {
 		if bit*8&(1<<(align+3)-1) != 0 {
@@ -309,7 +307,7 @@ func (t *syncTarget) write(x *rsBlock, d Disk) {
 // blockOver ends a block on the target: its bits are cleared, or it failed.
 func (t *syncTarget) blockOver(x *rsBlock, ok bool) {
 	t.remove(x)
-	t.pace.Arrived(x.pages(), t.v.r.sched.Now().Sub(x.asked))
+	t.pace.Arrived(x.pages(), x.asked, t.v.r.sched.Now())
 	defer t.v.peerOrder.Leave(x.span)
 	if ok {
 		t.disk.clear(x)

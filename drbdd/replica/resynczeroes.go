@@ -31,6 +31,9 @@ func (v *volume) gotDeallocated(d wire.BlockDesc) {
 	case t.disk.keepsZeroes():
 		disk.Sparse = SparseCompared
 	}
+	if x := v.target.find(d.Sector, d.Size); x != nil {
+		v.target.pace.WereZeroes(x.pages())
+	}
 	v.writeSynced(disk)
 }
 

@@ -23,6 +23,7 @@ type scrub struct {
 	timer   *sched.Timer
 
 	batch       *scrubBatch // of the leader, including the pause after it
+	quietSince  time.Time   // the end of the last pause for an application
 	revisitFrom uint64      // the first chunk that the leader's second pass has not compared
 	comparisons []*comparison
 	fallback    scrubVerify

@@ -13,6 +13,7 @@ import (
 type scrubBatch struct {
 	end   uint64 // the chunk after its last
 	open  int    // chunks without a result
+	rated int    // chunks that count against c-max-rate
 	began time.Time
 	busy  bool // applications have used the device meanwhile
 	found ScrubResult
@@ -22,16 +23,24 @@ type scrubBatch struct {
 
 const (
 	batchChunks = 4 // it divides chunksum.PageChunks, so a batch needs one page
+	// The leader reads a chunk after the peer, so only a long batch keeps both disks busy. It would delay writes, so
+	// it needs quietTime without any.
+	wideBatchChunks = 64
+	quietTime       = 2 * time.Second
 	// After a batch that met application I/O, the scrub pauses for busyFactor times as long as the batch took.
 	busyFactor    = 19
 	maxScrubPause = 2 * time.Second
-	compareRetry  = 10 * time.Millisecond
+	compareRetry  = time.Millisecond
 )
 
 func (s *scrub) nextBatch() {
 	s.batch = nil
 	first := s.progress.Next
-	end := min(first-first%batchChunks+batchChunks, s.chunks())
+	size := uint64(batchChunks)
+	if r := s.v.r; r.peer.dialect.Wide && r.sched.Now().Sub(s.quietSince) >= quietTime {
+		size = wideBatchChunks
+	}
+	end := min(first-first%size+size, s.chunks())
 	counted := first >= s.chunks()
 	if counted {
 		from := s.revisitFrom * chunksum.Blocks
@@ -71,8 +80,11 @@ func (s *scrub) retry(chunk uint64, repairs int) {
 }
 
 // chunkDone counts a chunk that has its result, and schedules the next batch after the last one.
-func (s *scrub) chunkDone(found ScrubResult, busy bool) {
+func (s *scrub) chunkDone(found ScrubResult, busy, empty bool) {
 	batch := s.batch
+	if !empty || !s.b.paceOptions().ZeroesAreFree() {
+		batch.rated++
+	}
 	batch.found.add(found)
 	if batch.open, batch.busy = batch.open-1, batch.busy || busy; batch.open > 0 {
 		return
@@ -84,9 +96,10 @@ func (s *scrub) chunkDone(found ScrubResult, busy bool) {
 		s.progress.Current.add(batch.found)
 	}
 	took := s.v.r.sched.Now().Sub(batch.began)
-	pause := time.Second*(batchChunks*chunksum.ChunkSize/1024)/time.Duration(max(1, s.b.opts.MaxRate)) - took
+	pause := time.Second*time.Duration(batch.rated*chunksum.ChunkSize/1024)/time.Duration(max(1, s.b.opts.MaxRate)) - took
 	if batch.busy {
 		pause = max(pause, min(took*busyFactor, maxScrubPause))
+		s.quietSince = s.v.r.sched.Now().Add(pause)
 	}
 	s.inBatch(max(pause, time.Microsecond), s.nextBatch)
 }

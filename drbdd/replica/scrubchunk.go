@@ -27,6 +27,7 @@ type comparison struct {
 	watchdog    *sched.Timer
 	appSectors  uint64 // of the volume at the start
 	here, there *chunkReport
+	empty       bool // This node has read only zeroes.
 }
 
 // maxWriteDelay is how long a comparison may delay a write. The write then reaches a disk that hangs by itself, so
@@ -57,7 +58,7 @@ func (s *scrub) find(id uint64) *comparison {
 func (c *comparison) begin(locked func()) bool {
 	s, v, first := c.s, c.s.v, c.chunk()*chunksum.Blocks
 	sector, size := v.blockRange(first, chunksum.Blocks)
-	if sector != c.head.Sector || size != c.head.Size || size == 0 || len(s.comparisons) >= batchChunks {
+	if sector != c.head.Sector || size != c.head.Size || size == 0 || len(s.comparisons) >= wideBatchChunks {
 		return false
 	}
 	if !mirrored(v.st) || !s.progress.running() || s.b.media.repairing(first, chunksum.Blocks) || !s.b.sums.Ready(c.chunk()) {
@@ -115,7 +116,10 @@ func (s *scrub) gotReport(id uint64, report *chunkReport) {
 }
 
 func (c *comparison) read() {
-	c.s.b.hashChunk(c.chunk(), c.active, c.unreadable, func(data *chunksum.Copy) { c.report(&chunkReport{Copy: *data}) })
+	c.s.b.hashChunk(c.chunk(), c.active, c.unreadable, func(data *chunksum.Copy, empty bool) {
+		c.empty = empty
+		c.report(&chunkReport{Copy: *data})
+	})
 }
 
 // unreadable leaves a failed read to the repair, even with an explicit on-io-error. A scrub reads both disks at once,
@@ -167,7 +171,7 @@ func (c *comparison) judge() {
 	case verdict.BadHere|verdict.BadThere != 0:
 		s.retry(c.chunk(), c.repairs+1)
 	default:
-		s.chunkDone(found, here.Busy || there.Busy)
+		s.chunkDone(found, here.Busy || there.Busy, c.empty)
 	}
 }
 

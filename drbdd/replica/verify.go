@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/internal/pace"
 	"example.org/classicha.git/drbdd/replica/internal/rangelock"
 	"example.org/classicha.git/drbdd/replica/internal/sched"
-	"example.org/classicha.git/drbdd/replica/rate"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -22,7 +22,6 @@ type verify struct {
 	source bool // VerifyS: asks
 	began  time.Time
 	marks  []Mark
-	want   uint64
 
 	next, stop    uint64 // bits; what is asked for next, and where it ends
 	start         uint64
@@ -32,12 +31,15 @@ type verify struct {
 
 	ambiguous metadata.Differences // blocks that may be unreadable on the peer: see markIfPeerFailed
 
-	flying  uint64 // blocks for which this node waits: on the source for the checksum, on the target for the result
-	arrived uint64
-	locks   map[uint64]*rangelock.Lock // ranges that are kept until the result, by sector
-	pace    *rate.Controller
-	turn    *sched.Timer
-	over    bool
+	flying uint64                     // requests for which this node waits: on the source for the checksum, on the target for the result
+	locks  map[uint64]*rangelock.Lock // ranges that are kept until the result, by lockKey
+
+	asked  map[uint64]time.Time // on the source, by lockKey
+	blocks uint64               // of these requests
+	singly []uint64             // blocks of wide requests that were not equal, and are to be requested one by one
+	pace   *pace.Pacer
+	turn   *sched.Timer
+	over   bool
 }
 
 // verifyPos is where the last verify ended.
@@ -65,7 +67,7 @@ func (v *volume) startVerify(pos verifyPos) {
 	}
 	o.left = o.stop - o.start
 	o.marks = []Mark{{v.r.sched.Now(), o.left}}
-	o.pace = rate.New(b.paceOptions().Params)
+	o.pace, o.asked = pace.New(b.paceOptions(), v.app.sectors), map[uint64]time.Time{}
 	v.logf(Info, "Starting Online Verify from sector %d", o.start*8)
 	o.takeTurn()
 	o.markSoon()
@@ -82,49 +84,33 @@ func (o *verify) markSoon() {
 	}))
 }
 
-// takeTurn asks for more, ten times a second.
-func (o *verify) takeTurn() {
-	v, r := o.v, o.v.r
-	o.turn.Stop()
-	if v.st.Conn != wire.VerifyS || o.over {
-		return
+// lockKey tells a wide request from the request for its first block, which can overtake its result.
+func lockKey(sector uint64, size uint32) uint64 {
+	if isWide(size) {
+		return sector + 1
 	}
-	o.turn = r.sched.After(100*time.Millisecond, o.scope.do(o.takeTurn))
-	n, want := o.pace.Turn(o.arrived)
-	o.arrived, o.want = 0, want
-	limit := uint64(r.net.MaxBuffers / 2)
-	sent := 0
-	for sent < n && o.flying < limit && o.next < o.stop {
-		sector := o.next * 8
-		size := uint32(min(4096, (v.sizing.sectors-sector)*512))
-		o.next++
-		o.flying++
-		sent++
-		v.count.Pending++
-		o.lock(sector, size, o.scope.do(func() {
-			v.send(wire.CmdOVRequest, wire.BlockReq{Sector: sector, BlockID: wire.IDSyncer, Size: size})
-		}))
-	}
-	o.pace.Sent(sent)
-	o.checkEnd()
+	return sector
 }
 
 // lock keeps the application here from changing a block until both sides have read
 // it. Writes of the peer are kept back there, and arrive before its answer.
 func (o *verify) lock(sector uint64, size uint32, run func()) {
-	o.locks[sector] = rangelock.Read(sector, size)
-	o.v.peerOrder.Enter(o.locks[sector], run)
+	l := rangelock.Read(sector, size)
+	o.locks[lockKey(sector, size)] = l
+	o.v.peerOrder.Enter(l, run)
 }
 
-func (o *verify) unlock(sector uint64) {
-	if s := o.locks[sector]; s != nil {
-		delete(o.locks, sector)
+func (o *verify) unlock(sector uint64, size uint32) {
+	if s := o.locks[lockKey(sector, size)]; s != nil {
+		delete(o.locks, lockKey(sector, size))
 		o.v.peerOrder.Leave(s)
 	}
 }
 
-// waitsFor reports whether a block is locked until its result arrives. o may be nil.
-func (o *verify) waitsFor(sector uint64) bool { return o != nil && o.locks[sector] != nil }
+// waitsFor reports whether a range is locked until its result arrives. o may be nil.
+func (o *verify) waitsFor(sector uint64, size uint32) bool {
+	return o != nil && o.locks[lockKey(sector, size)] != nil
+}
 
 // gotVerifyRequest reads a block for the node that compares.
 func (v *volume) gotVerifyRequest(q wire.BlockReq) {
@@ -160,7 +146,7 @@ func (v *volume) gotVerifyRequest(q wire.BlockReq) {
 		o.markSoon()
 	}
 	o := v.ov
-	if o.source || o.locks[q.Sector] != nil {
+	if o.source || o.waitsFor(q.Sector, q.Size) {
 		r.protocolError("P_OV_REQUEST for sector %d in state %s", q.Sector, v.st.Conn)
 		return
 	}
@@ -195,20 +181,21 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 		return
 	}
 	a := wire.BlockAck{Sector: q.Sector, BlockID: wire.OVSame, Size: q.Size}
-	if !o.waitsFor(q.Sector) || !o.source {
+	if !o.waitsFor(q.Sector, q.Size) || !o.source {
 		a.BlockID = v.notCompared(wire.OVSame)
 		v.ackBlock(connection, wire.CmdOVResult, a)
 		return
 	}
-	o.arrived += uint64(q.Size / 512)
 	digest = bytes.Clone(digest)
 	alg := r.net.VerifyAlg
 	v.serve()
 	// A write of the peer that came before its answer must be on our disk.
-	o.read(Disk{Op: Read, Sector: q.Sector, Size: q.Size, Digest: alg}, connection, func(d DiskDone, kept bool, leave func()) {
+	o.read(Disk{Op: Read, Sector: q.Sector, Size: q.Size, Digest: alg, WantZeroes: r.peer.dialect.Wide}, connection, func(d DiskDone, kept bool, leave func()) {
 		same := d.OK && bytes.Equal(d.Digest, digest)
 		compared := same || d.OK && !isZero(digest)
 		switch {
+		case o.splits(q.Size) && !same:
+			a.BlockID, compared = wire.OVNotCompared, false
 		case !d.OK && !d.failed():
 			a.BlockID = v.notCompared(wire.OVSame)
 		case kept:
@@ -232,9 +219,10 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 		if compared {
 			o.record(a)
 		}
-		o.count(q.Sector, q.Size, same)
-		o.unlock(q.Sector) // what waited for it may end the verify
+		o.answered(q, same, d.Zeroes)
+		o.unlock(q.Sector, q.Size) // what waited for it may end the verify
 		if o.scope.active() {
+			o.askOn()
 			o.checkEnd()
 		}
 	})
@@ -253,8 +241,8 @@ func (o *verify) read(d Disk, connection scope, done func(result DiskDone, kept 
 	v.readOrdered(b, d, o.scope.active, func(result DiskDone, leave func()) {
 		v.served(connection) // the repair needs the data socket
 		v.r.free(result.Buf)
-		if !result.failed() {
-			done(result, false, leave)
+		if !result.failed() || o.splits(d.Size) { // The requests for single blocks will meet the error again.
+			done(result, result.failed(), leave)
 			return
 		}
 		b.media.classify(d.Sector, d.Size, func(local bool) {
@@ -314,7 +302,7 @@ func (b *backing) unreadable(sector uint64, size uint32) {
 
 // gotResult takes the result for a block on the side that was asked. o may be nil.
 func (o *verify) gotResult(a wire.BlockAck) {
-	if !o.waitsFor(a.Sector) || o.source || o.flying == 0 {
+	if !o.waitsFor(a.Sector, a.Size) || o.source || o.flying == 0 {
 		return
 	}
 	o.flying--
@@ -324,8 +312,10 @@ func (o *verify) gotResult(a wire.BlockAck) {
 		first, n := metadata.Covering(a.Sector, a.Size)
 		o.ambiguous.Add(metadata.Difference{First: first, N: n})
 	}
-	o.count(a.Sector, a.Size, a.BlockID != wire.OVDiffers)
-	o.unlock(a.Sector)
+	if !o.splits(a.Size) || a.BlockID == wire.OVSame {
+		o.count(a.Sector, a.Size, a.BlockID != wire.OVDiffers)
+	}
+	o.unlock(a.Sector, a.Size)
 	if o.left == 0 && len(o.locks) == 0 {
 		o.v.verifyDone()
 	}
@@ -360,11 +350,12 @@ func (o *verify) record(result wire.BlockAck) {
 
 // count counts a result for the progress and for the log.
 func (o *verify) count(sector uint64, size uint32, same bool) {
-	if o.left > 0 {
-		o.left--
-	}
+	_, blocks := metadata.Covering(sector, size)
+	o.left -= min(o.left, blocks)
 	if same {
-		o.logDiffering()
+		if !isWide(size) { // A wide request can end between two blocks of a range that differs.
+			o.logDiffering()
+		}
 		return
 	}
 	n := uint64(size / 512)
@@ -387,7 +378,7 @@ func (o *verify) logDiffering() {
 // checkEnd ends when every block has its result.
 func (o *verify) checkEnd() {
 	v := o.v
-	if o.over || o.next < o.stop || o.flying > 0 {
+	if o.over || o.next < o.stop || o.flying > 0 || len(o.singly) > 0 {
 		return
 	}
 	o.over = true

@@ -77,7 +77,7 @@ func (v *volume) progress() *Progress {
 			p.Total = v.dsk.meta.Bitmap().Bits() - o.start
 		}
 		if o.source {
-			p.Want = o.want
+			p.Want = o.pace.Rate()
 		}
 		return p
 	}

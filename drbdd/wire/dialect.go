@@ -57,6 +57,8 @@ type Dialect struct {
 	Ordered bool
 	// Confirms says that both sides have announced Features.Confirms.
 	Confirms bool
+	// Wide says that both sides have announced Features.Wide.
+	Wide bool
 	// Digest is the number of bytes of the data-integrity digest in this direction,
 	// 0 = none.
 	Digest int
@@ -79,6 +81,7 @@ func Agree(own, peer Features) (Dialect, error) {
 	return Dialect{
 		Version: int(min(own.Max, peer.Max)), Features: own.Flags & peer.Flags,
 		Nine: peer.Max > MaxVersion, Ordered: own.Ordered && peer.Ordered, Confirms: own.Confirms && peer.Confirms,
+		Wide: own.Wide && peer.Wide,
 	}, nil
 }
 
@@ -140,6 +143,12 @@ const (
 	tlsOffset = imagesOffset - len(tlsMark)
 )
 
+// wideMark precedes tlsMark in the packet of a node that announces Features.Wide.
+const (
+	wideMark   = "drbdd:w1"
+	wideOffset = tlsOffset - len(wideMark)
+)
+
 // Features is P_CONNECTION_FEATURES. Its reserved fields are zero when sent and
 // ignored when received, but for the marks.
 type Features struct {
@@ -153,11 +162,13 @@ type Features struct {
 	Images bool
 	// TLS says that the node starts TLS after this packet if its peer offers that too.
 	TLS bool
+	// Wide says that the node verifies many blocks with one request, and scrubs many chunks at the same time.
+	Wide bool
 }
 
 // OwnFeatures is our announcement with those flags.
 func OwnFeatures(f Feature) Features {
-	return Features{Min: MinVersion, Max: MaxVersion, Flags: f, Ordered: true, Confirms: true, Images: true}
+	return Features{Min: MinVersion, Max: MaxVersion, Flags: f, Ordered: true, Confirms: true, Images: true, Wide: true}
 }
 
 // Append appends the 72 bytes.
@@ -179,6 +190,9 @@ func (f Features) Append(b []byte) []byte {
 	if f.TLS {
 		copy(b[len(b)-featuresSize+tlsOffset:], tlsMark)
 	}
+	if f.Wide {
+		copy(b[len(b)-featuresSize+wideOffset:], wideMark)
+	}
 	return b
 }
 
@@ -192,7 +206,7 @@ func ParseFeatures(_ Dialect, b []byte) (Features, error) {
 	confirms := string(b[confirmsOffset:][:len(confirmsMark)]) == confirmsMark
 	images := string(b[imagesOffset:][:len(imagesMark)]) == imagesMark
 	return Features{Min: be.Uint32(b), Flags: Feature(be.Uint32(b[4:])), Max: be.Uint32(b[8:]), Ordered: ordered, Confirms: confirms, Images: images,
-		TLS: string(b[tlsOffset:][:len(tlsMark)]) == tlsMark}, nil
+		TLS: string(b[tlsOffset:][:len(tlsMark)]) == tlsMark, Wide: string(b[wideOffset:][:len(wideMark)]) == wideMark}, nil
 }
 
 func (f Features) String() string {

@@ -1,6 +1,10 @@
 package chunksum
 
-import "testing"
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"testing"
+)
 
 func TestOnlyAProofReplacesAReadableBlock(t *testing.T) {
 	consents := map[History]bool{Unchanged: true, Resumed: true, Interrupted: true}
@@ -34,5 +38,12 @@ func TestRepairOfAnUnreadableBlock(t *testing.T) {
 		if why := r.Refusal(); (why == "") != want {
 			t.Errorf("%+v: the refusal is %q", r, why)
 		}
+	}
+}
+
+func TestHashOfAnEmptyBlock(t *testing.T) {
+	got := Hashes(0, make([]byte, 2*BlockSize))[SumSize:]
+	if want := sha256.Sum256(binary.BigEndian.AppendUint64(make([]byte, BlockSize), BlockSize)); Sum(got) != Sum(want[:]) {
+		t.Errorf("got %x, want %x", got, want[:SumSize])
 	}
 }

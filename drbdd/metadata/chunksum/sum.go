@@ -5,7 +5,9 @@
 package chunksum
 
 import (
+	"bytes"
 	"crypto/sha256"
+	"encoding"
 	"encoding/binary"
 )
 
@@ -27,6 +29,17 @@ type Sum [SumSize]byte
 // Page has the checksums of consecutive chunks.
 type Page [PageChunks]Sum
 
+// afterZeroBlock is the state of SHA-256 after zeroBlock. It spares the CPU the empty part of a disk.
+var (
+	zeroBlock      [BlockSize]byte
+	afterZeroBlock = func() []byte {
+		h := sha256.New()
+		h.Write(zeroBlock[:])
+		state, _ := h.(encoding.BinaryMarshaler).MarshalBinary() // It never fails.
+		return state
+	}()
+)
+
 // Hashes returns the hashes of the blocks of data, which was read at the given byte offset. A hash covers the offset
 // too, because equal blocks would otherwise cancel each other in the checksum.
 func Hashes(offset uint64, data []byte) []byte {
@@ -34,8 +47,12 @@ func Hashes(offset uint64, data []byte) []byte {
 	h := sha256.New()
 	var place [8]byte
 	for at := 0; at < len(data); at += BlockSize {
-		h.Reset()
-		h.Write(data[at:min(at+BlockSize, len(data))])
+		if block := data[at:min(at+BlockSize, len(data))]; bytes.Equal(block, zeroBlock[:]) {
+			_ = h.(encoding.BinaryUnmarshaler).UnmarshalBinary(afterZeroBlock) // It has made that state.
+		} else {
+			h.Reset()
+			h.Write(block)
+		}
 		binary.BigEndian.PutUint64(place[:], offset+uint64(at))
 		h.Write(place[:])
 		out = h.Sum(out)[:len(out)+SumSize]

@@ -126,6 +126,7 @@ func (w *world) connect() {
 		panic(err)
 	}
 	d.Ordered, d.Confirms = !w.mainline, !w.olderPeer
+	d.Wide = d.Ordered && d.Confirms
 	if !w.calm && w.outside == nil && w.Chance(0.01) {
 		n := w.nodes[w.Intn(2)]
 		n.dial = nil

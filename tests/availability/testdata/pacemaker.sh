@@ -42,7 +42,7 @@ END
 	cat >/etc/drbd.conf <<END
 resource r0 {
 	net { protocol C; tls yes; cram-hmac-alg sha1; shared-secret "5d1c7e90b3a24f68c07e19d4a6b83f52e1907c4d"; ${1:+timeout 9; ping-int 1;} }
-	disk { fencing resource-and-stonith; resync-rate 33M; c-max-rate 300M; rs-discard-granularity 65536; }
+	disk { fencing resource-and-stonith; resync-rate 33M; c-max-rate 300M; rs-discard-granularity 262144; }
 	handlers { fence-peer "/usr/lib/drbd/crm-fence-peer.sh"; unfence-peer "/usr/lib/drbd/crm-unfence-peer.sh"; }
 	device /dev/drbd0; disk /dev/sdb; meta-disk internal;
 	on serv-a { address 198.51.100.11:7788; }

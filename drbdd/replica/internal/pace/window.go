@@ -14,6 +14,7 @@ type meter struct {
 	arrived int64         // blocks, in this turn
 	average float64       // blocks per turn, in about the last second
 	latency time.Duration // of the fastest request in this turn
+	last    time.Duration // of the latest request
 	base    time.Duration // of the fastest request of the resync: the round trip and the time of both disks
 	hasBase bool
 }
@@ -25,7 +26,7 @@ func (m *meter) add(blocks int64, latency time.Duration) {
 	if !m.hasBase || latency < m.base {
 		m.base, m.hasBase = latency, true
 	}
-	m.arrived += blocks
+	m.arrived, m.last = m.arrived+blocks, latency
 }
 
 func (m *meter) nextTurn() {

@@ -1,4 +1,4 @@
-package rate
+package pace
 
 // busySectors is how much foreign I/O between two looks counts as use of a disk.
 const busySectors = 64
