@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/devnode"
 	"example.org/classicha.git/drbdd/blockdev/internal/child"
 )
@@ -110,7 +111,7 @@ func (l *loop) remove() {
 // resetQueue undoes what an earlier user or a udev rule has set. Only the write cache decides whether
 // data is safe, so only that setting can fail.
 //
-// It also limits discards to maxRange: see discardlimit.go.
+// It also bounds the queue, and limits discards to maxRange: see discardlimit.go.
 func (l *loop) resetQueue(maxRange int64) error {
 	dir, get := l.queueDir(), l.queueSetting
 	set := func(name, value string) error { return child.Set(dir+name, value).Wait(context.Background()) }
@@ -122,8 +123,10 @@ func (l *loop) resetQueue(maxRange int64) error {
 		// The kernel wants a multiple of the granularity. It refuses any value after a 0, so discards then stay off.
 		_ = set("discard_max_bytes", strconv.FormatInt(most&^(1<<20-1), 10))
 	}
-	if l.number < firstOwnLoop && set("max_sectors_kb", "0") != nil { // 0 is the default, since Linux 6.3
-		_ = set("max_sectors_kb", get("max_hw_sectors_kb"))
+	for name, value := range map[string]int{"nr_requests": blockdev.QueueDepth, "max_sectors_kb": blockdev.QueueRequest >> 10} {
+		if want := strconv.Itoa(value); get(name) != want {
+			_ = set(name, want)
+		}
 	}
 	if get("write_cache") != "write through" {
 		return nil
