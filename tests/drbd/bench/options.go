@@ -89,7 +89,7 @@ func parseOptions(args []string, usage io.Writer) (*plan, error) {
 	f.DurationVar(&p.each, "each", 800*time.Millisecond, "duration of a job")
 	f.StringVar(&o.disk, "disk", "ssd", "the disk of each node: "+names(diskKinds))
 	f.StringVar(&p.dir, "dir", "/var/tmp", "directory for the files of -disk file")
-	f.StringVar(&o.parts, "parts", "io,big,retired,fs,sync,sync-writes,streaming,snapshots,resync,failover", "parts to run; "+names(guestParts)+" need virtual machines")
+	f.StringVar(&o.parts, "parts", "io,big,retired,fs,sync,sync-writes,streaming,snapshots,resync,redundancy,failover", "parts to run; "+names(guestParts)+" need virtual machines")
 	f.StringVar(&o.jobs, "jobs", "", "run only these jobs of the parts")
 	f.StringVar(&o.on, "on", "raw,C", "subjects: "+names(namedSubjects)+"; raw is always measured")
 	f.StringVar(&o.fronts, "fronts", strings.Join(allFronts, ","), "front ends in the virtual machines; kernel is always measured")

@@ -49,6 +49,7 @@ func newPair(ctx context.Context, script *rig.Script, p *plan, st stage, s subje
 	if st.disk != "" {
 		kind = diskKinds[st.disk]
 	}
+	s.net += st.netOptions
 	switch {
 	case strings.Contains(s.net, "tls"):
 	case st.streaming:
@@ -132,6 +133,7 @@ func (p *pair) bringUp() {
 			p.do(n, "sh", "-ec", `mkfs.ext4 -q -b 4096 -E nodiscard,lazy_itable_init=0,lazy_journal_init=0 /dev/sda1
 				mount --mkdir /dev/sda1 "${0%/*}"; fallocate -l "$1" "$0"`, p.file, fmt.Sprint(p.stage.size))
 		}
+		n.Do("mount", "-o", "remount,rw", "/sys") // drbdd sets the queue of its own device there, as on a real node.
 		n.Start(p.prepareStore(n)...)
 		n.Do(append([]string{"drbdmeta", "--force", "0", "v08", p.backing(), "internal", "create-md"}, p.stage.createMD...)...)
 		n.Do("drbdadm", "up", "r0")

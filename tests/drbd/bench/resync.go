@@ -2,7 +2,10 @@
 
 package main
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 const (
 	resyncWindow = 10 * time.Second
@@ -32,7 +35,7 @@ func sparseResync(name, title, disk string) stage {
 	return stage{
 		part: "resync", title: "Over 1 Gbit/s, without a rate limit: " + title, size: 512 * mib, filled: 51 * mib,
 		disk: disk, diskOptions: unlimited, needs: []string{"tc"}, maxRounds: 3, mirrorsOnly: true,
-		prepare: limitLink,
+		prepare: func(p *pair) { p.limitLink(1000) },
 		jobs:    []job{{name: name, title: title, unit: megabytes, yardstick: "1 Gbit/s", run: fullResync}},
 	}
 }
@@ -46,9 +49,9 @@ var resyncLatencyStage = stage{
 	}},
 }
 
-func limitLink(p *pair) {
+func (p *pair) limitLink(mbit int) {
 	for _, n := range p.nodes() {
-		p.do(n, "tc", "qdisc", "add", "dev", link, "root", "tbf", "rate", "1gbit", "burst", "256k", "latency", "20ms")
+		p.do(n, "tc", "qdisc", "add", "dev", link, "root", "tbf", "rate", fmt.Sprint(mbit, "mbit"), "burst", "256k", "latency", "20ms")
 	}
 }
 

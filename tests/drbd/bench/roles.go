@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/tests/drbd/rig"
 )
@@ -30,6 +33,8 @@ func playRole(role string, args []string) (err error) {
 	switch {
 	case role == "files" && len(args) == 2:
 		result, err = createFiles(args[0], args[1])
+	case role == "bulk" && len(args) == 2:
+		result, err = commitBesideBulk(args[0], args[1])
 	case role == "failover" && len(args) > 0:
 		result, err = takeOver(args)
 	default:
@@ -69,6 +74,33 @@ func createFile(path string) error {
 	}
 	_, err = f.Write(fileContent)
 	return errors.Join(err, f.Sync(), f.Close())
+}
+
+type bulkResult struct{ Longest, Took time.Duration }
+
+// commitBesideBulk overwrites 8 KiB with fdatasync ten times a second, while dd writes a large file.
+func commitBesideBulk(dir, mebibytes string) (r bulkResult, err error) {
+	f, err := os.Create(dir + "/log")
+	if err != nil {
+		return r, err
+	}
+	commit := func() error {
+		_, err := f.WriteAt(bytes.Repeat(fileContent, 2), 0)
+		return errors.Join(err, unix.Fdatasync(int(f.Fd()))) //nolint:gosec // A descriptor is small.
+	}
+	err = commit()
+	start, done := time.Now(), make(chan error, 1)
+	go func() {
+		done <- exec.CommandContext(context.Background(), "dd", "if=/dev/zero", "of="+dir+"/bulk", "bs=1M", "count="+mebibytes, "conv=fsync").Run() //nolint:gosec // The benchmark passes these.
+	}()
+	for err == nil && len(done) == 0 {
+		began := time.Now()
+		err = commit()
+		r.Longest = max(r.Longest, time.Since(began))
+		time.Sleep(100 * time.Millisecond)
+	}
+	r.Took = time.Since(start)
+	return r, errors.Join(err, <-done, f.Close(), os.Remove(dir+"/bulk"))
 }
 
 type failoverResult struct{ Promote, Mount, Write time.Duration }

@@ -35,7 +35,7 @@ var firstWriteStage = stage{
 // storeResyncStage has the disk options that hb_init writes.
 var storeResyncStage = stage{
 	part: "snapshots", title: "Resync to a node with a store", size: 512 * mib, store: 576 * mib, maxRounds: 3, mirrorsOnly: true,
-	diskOptions: "resync-rate 33M; c-max-rate 300M; rs-discard-granularity 65536;", needs: []string{"mkfs.ext4"},
+	diskOptions: "resync-rate 33M; c-max-rate 300M; rs-discard-granularity 262144;", needs: []string{"mkfs.ext4"},
 	jobs: []job{{name: "snap-resync", title: "resync in which every block differs", unit: megabytes, yardstick: "no snapshot", run: resyncWithStore}},
 }
 

@@ -28,6 +28,7 @@ type stage struct {
 	disk        string   // replaces the disk that the command line chose
 	createMD    []string // options of drbdmeta create-md
 	diskOptions string   // of drbd.conf
+	netOptions  string   // of drbd.conf
 	needs       []string // programs
 	maxRounds   int      // 0 for any number
 
@@ -75,7 +76,8 @@ type row struct {
 
 var stages = []stage{ioStage, bigStage, largeLogStage, retiredStage, filesStage, postgresStage, streamingStage(0), streamingStage(time.Millisecond),
 	snapshotPostgresStage, firstWriteStage, storeResyncStage, syncStages[0], syncStages[1], syncStages[2],
-	resyncDefaultsStage, sparseMemoryStage, sparseStage, resyncLatencyStage, failoverStage, unaidedFailoverStage}
+	resyncDefaultsStage, sparseMemoryStage, sparseStage, resyncLatencyStage,
+	idleMirrorStage, busyResyncStage, bulkStage(100, 150), bulkStage(1000, 600), failoverStage, unaidedFailoverStage}
 
 // measure runs the jobs of a stage, and removes its nodes.
 func (st stage) measure(ctx context.Context, p *plan) ([]row, error) {
