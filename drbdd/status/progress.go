@@ -172,3 +172,11 @@ func oneComma(n uint64) string {
 	}
 	return strconv.FormatUint(n, 10)
 }
+
+// Pace returns the recent rate in bytes per second, and the remaining time at that rate. Both are 0 if nothing moves.
+func Pace(p *replica.Progress) (rate, seconds uint64) {
+	if rate = speedOf(p).now * 1024; rate > 0 {
+		seconds = leftOf(p) * kibPerBit * 1024 / rate
+	}
+	return rate, seconds
+}

@@ -18,6 +18,7 @@ type MirrorView struct {
 	PeerDisk   string  `json:"peer_disk"`
 	Percent    float64 `json:"percent,omitempty"` // of a resync
 	Problem    string  `json:"problem,omitempty"` // why nothing is known of it
+	Pace       Pace    `json:"resync,omitzero"`
 	// Undecided is how many KiB a verify found to differ, for which the operator has to choose the good copy.
 	Undecided uint64 `json:"undecided_kib,omitempty"`
 	// OutOfSync is how many KiB differ although the mirror is connected and no resync runs, as after a verify by a kernel.
@@ -36,6 +37,16 @@ type MirrorView struct {
 
 	Scrub     Scrub     `json:"scrub,omitzero"`
 	BadBlocks BadBlocks `json:"bad_blocks,omitzero"`
+}
+
+// Pace is the recent speed of a resync. It is zero if that is not known.
+type Pace struct {
+	Rate      int64 `json:"bytes_per_second"`
+	Remaining int64 `json:"remaining_seconds"`
+}
+
+func (p Pace) String() string {
+	return wording.Size(p.Rate) + "/s, " + wording.Age(time.Duration(p.Remaining)*time.Second) + " left"
 }
 
 // DiskHangs reports whether requests wait for nothing but a local disk that has been slow for some seconds.
@@ -64,6 +75,9 @@ func (m MirrorView) Describe(disks string) string {
 	text += ": " + m.Connection
 	if m.Percent > 0 {
 		text += fmt.Sprintf(" %.1f %%", m.Percent)
+	}
+	if m.Pace.Rate > 0 {
+		text += " (" + m.Pace.String() + ")"
 	}
 	return text + disks
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
+	drbdstatus "example.org/classicha.git/drbdd/status"
 	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
@@ -36,6 +37,7 @@ type volume struct {
 	role             string
 	conn, disk, peer string
 	percent          float64
+	pace             model.Pace
 	undecided        uint64 // KiB
 	outOfSync        uint64 // KiB
 	splitBrain       bool
@@ -94,7 +96,7 @@ func mirrorViews(uses []Use, read func() ([]volume, error)) (list []model.Mirror
 				continue
 			}
 			found = true
-			list = append(list, model.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent,
+			list = append(list, model.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent, Pace: v.pace,
 				Scrub: v.scrub, BadBlocks: v.badBlocks,
 				Undecided: v.undecided, OutOfSync: v.differing(), SplitBrain: v.splitBrain, Suspended: v.suspended, Encrypted: v.encrypted,
 				SnapshotProblem: v.snapshotProblem, Slow: v.slow, Evicted: v.evicted, LastCopy: v.lastCopy, WaitsFor: v.stalledOn(), Primary: v.role == "Primary"})
@@ -189,6 +191,8 @@ func drbddVolumes(a control.Answer) (out []volume) {
 			}
 			if p := v.Progress; p != nil && !p.Verify && p.Total > 0 {
 				x.percent = percent(100 * float64(p.Total-min(p.Left, p.Total)) / float64(p.Total))
+				rate, seconds := drbdstatus.Pace(p)
+				x.pace = model.Pace{Rate: int64(rate), Remaining: int64(seconds)} //nolint:gosec // No disk is that large.
 			}
 			out = append(out, x)
 		}

@@ -188,7 +188,10 @@ func (f *facts) describe(p cluster.Problem) string {
 			return "mirror " + m.Name + " is not replicating (" + m.Connection + " on " + f.Node + ")"
 		}
 	case model.KindMirrorResync:
-		return "mirror " + p.Subject + " has only one current copy until its resync ends"
+		text = "mirror " + p.Subject + " has only one current copy until its resync ends"
+		if pace := f.mirror(p.Subject).Pace; pace.Rate > 0 {
+			text += " (" + pace.String() + ")"
+		}
 	case model.KindMirrorDiskFailed:
 		if nodes := f.failedDisks(f.mirror(p.Subject)); len(nodes) > 0 && f.partner() != "" {
 			return "mirror " + p.Subject + " has lost its disk on " + strings.Join(nodes, " and ")

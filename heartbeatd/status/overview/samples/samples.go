@@ -79,6 +79,7 @@ func Resync() cluster.View {
 	v := Healthy()
 	m := &v.Mirrors[0]
 	v.Groups[0].Owner, m.Connection, m.PeerDisk, m.Percent = "serv-b", "SyncSource", "Inconsistent", 62.5
+	m.Pace = model.Pace{Rate: 84 << 20, Remaining: 720}
 	v.Troubles = []problem.Trouble{{Node: v.Node, Kind: model.KindMirrorResync, Subject: m.Name, Text: m.String()}}
 	return v
 }
