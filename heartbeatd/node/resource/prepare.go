@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/catalog"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/node/resource/systemd"
 	"example.org/classicha.git/internal/proc"
@@ -21,15 +22,25 @@ func (r *Runner) PrepareStop(ctx context.Context, g Group) {
 			continue
 		}
 		for _, name := range r.instancesOf(ctx, res) {
-			words, begin := strings.Fields(row.BeforeSwitchoverOf(name)), time.Now()
-			end := proc.Run(ctx, proc.Command{Path: words[0], Args: words[1:], Dir: "/", Start: r.o.Start,
-				MaxOutput: statusMax, KillLeftovers: true, AbandonAfter: 100 * time.Millisecond})
-			if err := end.Failure(); err != nil {
-				r.log(entityRM, "WARN", strings.Join(append([]string{name + " is stopped without preparation", err.Error()}, Lines(end.Stderr, 1)...), ": "))
-			} else {
-				r.log(entityRM, "info", fmt.Sprintf("%s has prepared for the switchover in %.1f s", name, time.Since(begin).Seconds()))
-			}
+			r.prepare(ctx, name, strings.Fields(row.BeforeSwitchoverOf(name)))
 		}
+	}
+	for _, res := range g.Resources {
+		if spec := res.Spec(); spec.Kind == catalog.Mount && ctx.Err() == nil { // Otherwise the unmount writes the page cache.
+			r.prepare(ctx, spec.FS.Dir, []string{"sync", "-f", spec.FS.Dir})
+		}
+	}
+}
+
+// prepare uses a child process, because a flush can hang.
+func (r *Runner) prepare(ctx context.Context, name string, words []string) {
+	begin := time.Now()
+	end := proc.Run(ctx, proc.Command{Path: words[0], Args: words[1:], Dir: "/", Start: r.o.Start,
+		MaxOutput: statusMax, KillLeftovers: true, AbandonAfter: 100 * time.Millisecond})
+	if err := end.Failure(); err != nil {
+		r.log(entityRM, "WARN", strings.Join(append([]string{name + " is stopped without preparation", err.Error()}, Lines(end.Stderr, 1)...), ": "))
+	} else {
+		r.log(entityRM, "info", fmt.Sprintf("%s has prepared for the switchover in %.1f s", name, time.Since(begin).Seconds()))
 	}
 }
 

@@ -29,3 +29,16 @@ func TestHungPreparationEndsWithItsContext(t *testing.T) {
 	}
 	e.wantLog("ResourceManager WARN: postgresql@15-main.service is stopped without preparation: context canceled")
 }
+
+func TestPreparationFlushesTheFileSystems(t *testing.T) {
+	var commands []string
+	e := withSystemd(t, Options{Start: func(cmd *exec.Cmd) error {
+		commands = append(commands, strings.Join(cmd.Args, " "))
+		return cmd.Start()
+	}})
+	dir := t.TempDir()
+	e.r.PrepareStop(t.Context(), group("node1", "drbddisk::r0", "Filesystem::/dev/drbd0::"+dir+"::ext4"))
+	if len(commands) != 1 || commands[0] != "sync -f "+dir {
+		t.Errorf("the preparation has run %q", commands)
+	}
+}
