@@ -2,7 +2,6 @@ package writes
 
 import (
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -56,8 +55,13 @@ func (p process) writtenFiles(known func(name string) bool) (files []openFile) {
 			}
 		}
 	}
+	listed := map[string]bool{}
+	for _, f := range files {
+		listed[f.name] = true
+	}
 	for _, name := range parseMaps(p.read("maps")) {
-		if !known(name) && !slices.ContainsFunc(files, func(f openFile) bool { return f.name == name }) {
+		if !known(name) && !listed[name] {
+			listed[name] = true
 			files = append(files, openFile{name: name, randomAccess: true})
 		}
 	}

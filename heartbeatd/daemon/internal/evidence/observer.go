@@ -113,10 +113,14 @@ func (h *Host) observe(ctx context.Context, busy *atomic.Bool, r request, answer
 	}()
 	select {
 	case result := <-done:
-		if err := result.Failure(); err != nil {
-			return 0, err
+		var cost time.Duration
+		if result.State != nil { // An attempt that runs into the limit must not be repeated at once.
+			cost = result.State.UserTime() + result.State.SystemTime()
 		}
-		return result.State.UserTime() + result.State.SystemTime(), json.Unmarshal([]byte(result.Stdout), answer)
+		if err := result.Failure(); err != nil {
+			return cost, err
+		}
+		return cost, json.Unmarshal([]byte(result.Stdout), answer)
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	case <-time.After(observeLimit + time.Second):
@@ -154,7 +158,7 @@ func (h *Host) data(ctx context.Context, t proof.Target) (d proof.Data) {
 	var usage []writes.Usage
 	query := writes.Query{Services: list, Mirrored: h.plan.Moving, Exclude: h.plan.Exclude}
 	if d.Cost, err = h.observe(ctx, &o.files, request{Files: &query}, &usage); err != nil {
-		return proof.Data{Error: err.Error()}
+		return proof.Data{Error: err.Error(), Cost: d.Cost}
 	}
 	for i, u := range usage {
 		last := &o.last[i]
