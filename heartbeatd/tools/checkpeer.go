@@ -38,6 +38,7 @@ func Peers(dir string, hosts []string, ask, person bool) Finder {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM)
 		defer stop()
 		shell := remote.Open(person)
+		shell.KeepOpen(nil)
 		defer shell.Close()
 		names := scriptNames(c)
 		here, err := shell.Facts(ctx, "", dir, names, "")
