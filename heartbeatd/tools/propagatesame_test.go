@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -293,5 +294,28 @@ setfacl -m u:daemon:- app/denied; setfacl -dm g:daemon:r app/default`)
 	}
 	if got := in("serv-b", "getfacl -c drbd.conf"); got != "user::rw-\ngroup::---\nother::---\n\n" {
 		t.Errorf("drbd.conf on serv-b has\n%s", got)
+	}
+}
+
+// Starting processes for each file took minutes.
+func TestPropagateManyFilesWithFewProcesses(t *testing.T) {
+	etc := servicePair(t, "apache2", "same ETC/site")
+	for i := range 450 {
+		write(t, etc("serv-a", "site", fmt.Sprint("new", i)), "new")
+		write(t, etc("serv-a", "site", "sub", fmt.Sprint(i)), "new")
+		write(t, etc("serv-b", "site", "sub", fmt.Sprint(i)), "old")
+	}
+	t.Setenv("THERE", `mkdir -p "$MACHINES/counting" && for p in cp mv find sync chown chmod sha256sum; do
+		printf '#!/bin/sh\necho >>"%s"\nexec %s "$@"\n' "$MACHINES/calls" "$(command -v $p)" >"$MACHINES/counting/$p"; chmod +x "$MACHINES/counting/$p"
+	done; PATH=$MACHINES/counting:$PATH`)
+	var out bytes.Buffer
+	if code := HaPropagate([]string{"-y"}, etc("serv-a", "ha.d"), strings.NewReader(""), &out, &out); code != 0 {
+		t.Fatalf("exit code %d:\n%s", code, &out)
+	}
+	if calls := len(text(os.Getenv("MACHINES") + "/calls")); calls == 0 || calls > 150 {
+		t.Errorf("the peer has started %d programs", calls)
+	}
+	if !maps.Equal(treeOf(t, etc("serv-a", "site")), treeOf(t, etc("serv-b", "site"))) {
+		t.Error("the copy differs")
 	}
 }

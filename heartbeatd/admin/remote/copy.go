@@ -233,7 +233,7 @@ func (u Update) script(more planScript) string {
 		}
 		same = append(same, fmt.Sprintf("same %s %s %s", name, path, sha256Hex(o.Data)))
 		clean = append(clean, fmt.Sprintf(`fresh %s; rm -f "$new"`, path))
-		turn := step{d.Name, fmt.Sprintf("turn %s %s %s", name, path, prefix), "back " + path + " " + prefix}
+		turn := step{shown(d.Name), fmt.Sprintf("turn %s %s %s", name, path, prefix), "back " + path + " " + prefix}
 		if f == nil {
 			write = append(write, `rm -f "$stage"/`+name)
 			turn.do += " away"
@@ -321,7 +321,10 @@ func stepLines(steps []step) []string {
 	}
 	lines = append(lines, "}", "exec 3>&1")
 	for i, s := range steps {
-		why := shown(s.name) + `" cannot be replaced on that node: ${why##*: }"`
+		if s.do == "" {
+			continue
+		}
+		why := s.name + `" cannot be replaced on that node: ${why##*: }"`
 		if s.name == "" {
 			why = `"drbdadm on that node rejects the new configuration: $why"`
 		}

@@ -1,12 +1,12 @@
 package remote
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path"
 	"slices"
+	"strings"
 	"syscall"
 
 	"al.essio.dev/pkg/shellescape"
@@ -17,14 +17,15 @@ import (
 
 // This file turns a Plan into the lines of the script that copy.go assembles.
 
-// planFunctions are the script's functions for a Plan. A new file gets its contents and owner in the private
-// directory $stage, moves to a hidden name on its final file system, gets its ACL and mode there, and is renamed when all
-// files are ready.
+// planFunctions are the script's functions for a Plan. The new files of a directory get their contents, owners,
+// ACLs and modes in the private directory $stage, move to a hidden directory on their final file system, and are renamed
+// when all files are ready.
 const planFunctions = `
 unchanged() { # PATH VERSION NAME
 	now=$(find "$1" -maxdepth 0 -type d -printf d -o -printf '` + versionFormat + `' 2>/dev/null)
 	[ "$now" = "$2" ] || refuse "$3 was changed on that node after the comparison; $again"
 }
+versions() { find "$@" -maxdepth 0 -printf '%p ' -type d -printf d, -o -printf '` + versionFormat + `,' 2>/dev/null; }
 account() { # DATABASE KIND NAME FILE
 	case $3 in *[!0-9]*) ;; *) return ;; esac
 	getent "$1" "$3" >/dev/null || refuse "the $2 $3, which owns $4, does not exist on that node; create it there, usually by installing the service"
@@ -38,21 +39,29 @@ acl() { # PATH ACL: an empty ACL removes what PATH has inherited
 	! command -v setfacl >/dev/null || setfacl -b "$1" 2>/dev/null
 	[ -z "$2" ] || setfacl --set "$2" "$1"
 }
-prepared() { # OWNER MODE SUM DIRECTORY NUMBER NAME ACL: sets $ready
-	if [ ! -L "$stage/.next" ]; then
-		[ "$(sha256sum <"$stage/.next")" = "$3  -" ] || refuse "$6 cannot be written to $dir on that node; is the file system full?"
-	fi
-	near=$4
-	while [ ! -d "$near/" ]; do near=${near%/*}; done
-	ready=$near/.ha_propagate-$$-$5
-	why=$({ chown -h "$1" "$stage/.next" && { [ -L "$stage/.next" ] || chmod 600 "$stage/.next"; } && mv -fT "$stage/.next" "$ready" &&
-		{ [ -L "$ready" ] || { acl "$ready" "$7" && chmod "$2" "$ready" && sync -d "$ready"; }; }; } 2>&1) ||
-		{ rm -f "$ready"; refuse "$6 cannot be written on that node: ${why##*: }"; }
+attempt() { # NAME WHAT COMMAND...
+	name=$1 what=$2
+	shift 2
+	why=$("$@" 2>&1) || refuse "$name cannot be $what on that node: ${why##*: }"
 }
-keep() { # PATH NAME
-	backups
-	why=$(if [ -d "$1" ] && [ ! -L "$1" ]; then keep_directory "$1"
-	else keep_directory "${1%/*}" && cp -aT "$1" "$backup$1"; fi 2>&1) || refuse "$2 cannot be backed up in $state/backup on that node: ${why##*: }"
+no_acl() { ! command -v setfacl >/dev/null || setfacl -b "$@" 2>/dev/null || :; }
+place() { # BATCH DIRECTORY NAME: sets $ready
+	near=$2
+	while [ ! -d "$near/" ]; do near=${near%/*}; done
+	ready=$near/.ha_propagate-$$-$1
+	why=$(mv -T "$stage/.$1" "$ready" 2>&1) || { rm -rf "$ready"; refuse "$3 cannot be written on that node: ${why##*: }"; }
+}
+exists() { [ -e "$1" ] || [ -L "$1" ]; }
+remaining() { # DIRECTORY PATH...: prints the name in DIRECTORY of the first path that exists
+	within=$1
+	shift
+	for file; do ! exists "$file" || break; done
+	printf %s "$within/${file##*/}" | tr '\000-\037\177' '?'
+}
+keep_files() { # DIRECTORY PATH...
+	from=$1
+	shift
+	keep_directory "$from" && cp -a -t "$backup$from/" "$@"
 }
 restore() { # PATH
 	cp -aT "$backup$1" "${1%/*}/.ha_propagate-$$" && mv -fT "${1%/*}/.ha_propagate-$$" "$1"
@@ -66,7 +75,8 @@ restore_directory() { # PATH
 relabel() { ! command -v restorecon >/dev/null || restorecon "$@" >/dev/null 2>&1; }
 `
 
-// step is one change that can be taken back.
+// step is one change that can be taken back. Without do, it only takes back a part of the next step.
+// name is a word of the shell that names the path in a message.
 type step struct{ name, do, undo string }
 
 // planScript is a Plan in the phases of the script.
@@ -88,24 +98,20 @@ func (p *Plan) script(again string) (s planScript, err error) {
 		changed[d.Path] = d
 	}
 	s.verify = p.verifyLines(changed)
-	for _, d := range slices.Backward(p.all) { // A directory comes after its contents.
-		if d.Theirs != nil {
-			s.prepare = append(s.prepare, fmt.Sprintf("keep %s %s", shellescape.Quote(d.Path), shown(d.Path)))
-			s.steps = append(s.steps, removal(d)...)
-		}
-	}
+	p.addRemovals(&s)
 	made := map[string]bool{}
-	for i, d := range p.all {
-		if d.Ours == nil {
-			continue
-		}
-		if d.Theirs == nil {
+	for _, d := range p.all {
+		if d.Ours != nil && d.Theirs == nil {
 			p.addParents(&s, path.Dir(d.Path), changed, made)
 		}
-		if err := p.addCreation(&s, i, d, changed); err != nil {
-			return s, &Refusal{Why: err.Error() + "; " + again}
+		if d.Ours != nil && d.Ours.Kind == manifest.Dir {
+			p.addDirectory(&s, d)
 		}
 	}
+	if err := p.addFiles(&s, changed); err != nil {
+		return s, &Refusal{Why: err.Error() + "; " + again}
+	}
+	p.addFlush(&s)
 	if slices.ContainsFunc(p.all, func(d manifest.Difference) bool { return p.systemdReads(d.Path) }) {
 		s.after = append(s.after, reloadSystemd)
 	}
@@ -127,18 +133,29 @@ func (p *Plan) systemdReads(name string) bool {
 func shown(name string) string { return shellescape.Quote(manifest.Printable(name)) }
 
 func (p *Plan) verifyLines(changed map[string]manifest.Difference) (lines []string) {
+	var compared []manifest.Difference
 	accounts := map[string]string{} // the arguments of the function account, with the first file that needs them
 	for _, d := range slices.Backward(p.all) {
 		if e := d.Ours; e != nil {
 			accounts["passwd user "+shellescape.Quote(e.User)], accounts["group group "+shellescape.Quote(e.Group)] = d.Path, d.Path
 		}
-		version := p.theirs.details[d.Path].version
-		if parent, isNew := changed[path.Dir(d.Path)]; isNew && (parent.Theirs == nil || parent.Theirs.Kind != manifest.Dir) {
-			continue // The path may lead through a link that is about to be replaced.
-		} else if d.Theirs != nil && d.Theirs.Kind == manifest.Dir {
-			version = "d"
+		if parent, isNew := changed[path.Dir(d.Path)]; !isNew || parent.Theirs != nil && parent.Theirs.Kind == manifest.Dir {
+			compared = append(compared, d) // Any other path may lead through a link that is about to be replaced.
 		}
-		lines = append(lines, fmt.Sprintf("unchanged %s %s %s", shellescape.Quote(d.Path), shellescape.Quote(version), shown(d.Path)))
+	}
+	for chunk := range slices.Chunk(compared, maxArguments) {
+		var want, singly string
+		for _, d := range chunk {
+			version := p.theirs.details[d.Path].version
+			if d.Theirs != nil && d.Theirs.Kind == manifest.Dir {
+				version = "d"
+			}
+			if version != "" {
+				want += d.Path + " " + version + ","
+			}
+			singly += fmt.Sprintf("unchanged %s %s %s\n", ownPath(d), shellescape.Quote(version), shown(d.Path))
+		}
+		lines = append(lines, fmt.Sprintf(`[ "$(versions%s)" = %s ] || {`+"\n%s}", batch(chunk).words(ownPath), shellescape.Quote(want), singly))
 	}
 	for _, arguments := range slices.Sorted(maps.Keys(accounts)) {
 		lines = append(lines, "account "+arguments+" "+shown(accounts[arguments]))
@@ -146,18 +163,32 @@ func (p *Plan) verifyLines(changed map[string]manifest.Difference) (lines []stri
 	return lines
 }
 
-// removal returns the step that takes the peer's entry away, unless a rename replaces it or it stays a directory.
-func removal(d manifest.Difference) []step {
-	name, wasDir, isDir := shellescape.Quote(d.Path), d.Theirs.Kind == manifest.Dir, d.Ours != nil && d.Ours.Kind == manifest.Dir
-	switch {
-	case wasDir && d.Ours == nil: // It may still hold a file that is not compared.
-		return []step{{d.Path, "rmdir --ignore-fail-on-non-empty " + name, "restore_directory " + name}}
-	case wasDir && !isDir:
-		return []step{{d.Path, "rmdir " + name, "restore_directory " + name}}
-	case !wasDir && (d.Ours == nil || isDir):
-		return []step{{d.Path, "rm -f " + name, "restore " + name}}
+// addRemovals saves the peer's entries, and takes those away that no rename replaces and that do not stay directories.
+func (p *Plan) addRemovals(s *planScript) {
+	wasFile := func(d manifest.Difference) bool { return d.Theirs != nil && d.Theirs.Kind != manifest.Dir }
+	backUp := func(name, command string) {
+		s.prepare = append(s.prepare, "backups; attempt "+name+` "backed up in $state/backup" `+command)
 	}
-	return nil
+	for _, b := range p.batches(wasFile) {
+		backUp(shown(b.name()), "keep_files "+shellescape.Quote(strings.TrimSuffix(b.dir(), "/"))+b.words(ownPath))
+	}
+	for _, b := range p.batches(func(d manifest.Difference) bool { return wasFile(d) && (d.Ours == nil || d.Ours.Kind == manifest.Dir) }) {
+		s.steps = append(s.steps, b.steps("rm -f", ownPath, func(d manifest.Difference) string {
+			return "exists " + ownPath(d) + " || restore " + ownPath(d)
+		})...)
+	}
+	for _, d := range slices.Backward(p.all) { // A directory comes after its contents.
+		if d.Theirs == nil || wasFile(d) {
+			continue
+		}
+		name := ownPath(d)
+		backUp(shown(d.Path), "keep_directory "+name)
+		if d.Ours == nil { // It may still hold a file that is not compared.
+			s.steps = append(s.steps, step{shown(d.Path), "rmdir --ignore-fail-on-non-empty " + name, "restore_directory " + name})
+		} else if d.Ours.Kind != manifest.Dir {
+			s.steps = append(s.steps, step{shown(d.Path), "rmdir " + name, "restore_directory " + name})
+		}
+	}
 }
 
 func directoryLine(name, owner string, mode uint32, acl string) string {
@@ -184,66 +215,25 @@ func (p *Plan) addParents(s *planScript, dir string, changed map[string]manifest
 		s.verify = append(s.verify, exists+line)
 	}
 	s.verify = append(s.verify, fmt.Sprintf("%s{ account passwd user %s %s; account group group %s %[3]s; }", exists, shellescape.Quote(user), shown(dir), shellescape.Quote(group)))
-	s.steps = append(s.steps, step{dir, exists + directoryLine(dir, user+":"+group, st.Mode&0o7777, acl), ":"})
+	s.steps = append(s.steps, step{shown(dir), exists + directoryLine(dir, user+":"+group, st.Mode&0o7777, acl), ":"})
 }
 
-// addCreation gives the peer our entry.
-func (p *Plan) addCreation(s *planScript, number int, d manifest.Difference, changed map[string]manifest.Difference) error {
-	e, name := d.Ours, shellescape.Quote(d.Path)
-	owner, wasDir := e.User+":"+e.Group, d.Theirs != nil && d.Theirs.Kind == manifest.Dir
-	s.after = append(s.after, "relabel "+name, "sync -f "+shellescape.Quote(path.Dir(d.Path))+" 2>/dev/null")
-	acl := "''"
-	if e.Kind != manifest.Link {
-		acl = p.aclArgument(s, d.Path)
+func (p *Plan) addDirectory(s *planScript, d manifest.Difference) {
+	undo := "rmdir " + ownPath(d)
+	if d.Theirs != nil && d.Theirs.Kind == manifest.Dir {
+		undo = "restore_directory " + ownPath(d)
 	}
-	if e.Kind == manifest.Dir {
-		undo := "rmdir " + name
-		if wasDir {
-			undo = "restore_directory " + name
-		}
-		s.steps = append(s.steps, step{d.Path, directoryLine(d.Path, owner, e.Mode, acl), undo})
-		return nil
-	}
-	write, err := p.writeLine(e)
-	if err != nil {
-		return err
-	}
-	near := path.Dir(d.Path) // a directory that stays what it is
-	for _, planned := changed[near]; planned; _, planned = changed[near] {
-		if parent := changed[near]; parent.Theirs != nil && parent.Theirs.Kind == manifest.Dir {
-			break
-		}
-		near = path.Dir(near)
-	}
-	ready := fmt.Sprintf("ready%d", number)
-	s.prepare = append(s.prepare, write,
-		fmt.Sprintf("prepared %s %04o %s %s %d %s %s; %s=$ready", shellescape.Quote(owner), e.Mode, e.Sum, shellescape.Quote(near), number, shown(d.Path), acl, ready))
-	s.clean = append(s.clean, fmt.Sprintf(`[ -z "$%s" ] || rm -f "$%[1]s"`, ready))
-	undo := "rm -f " + name
-	if d.Theirs != nil && !wasDir {
-		undo = "restore " + name
-	}
-	s.steps = append(s.steps, step{d.Path, fmt.Sprintf(`mv -fT "$%s" %s`, ready, name), undo})
-	return nil
+	s.steps = append(s.steps, step{shown(d.Path), directoryLine(d.Path, d.Ours.User+":"+d.Ours.Group, d.Ours.Mode, p.aclArgument(s, d.Path)), undo})
 }
 
-// writeLine returns the command that makes a file or a link as $stage/.next.
-func (p *Plan) writeLine(e *manifest.Entry) (string, error) {
-	var err error
-	saved, isSaved := p.contents[e.Path]
-	data := saved.Data
-	if !isSaved && e.Kind == manifest.Link {
-		var target string
-		target, err = os.Readlink(e.Path)
-		data = []byte(target)
-	} else if !isSaved {
-		data, err = samefiles.ReadFile(e.Path)
+// addFlush labels the new entries, and makes them durable.
+func (p *Plan) addFlush(s *planScript) {
+	var names, dirs []string
+	for _, b := range p.batches(func(d manifest.Difference) bool { return d.Ours != nil }) {
+		dirs = append(dirs, shellescape.Quote(b.dir()))
+		for _, d := range b {
+			names = append(names, ownPath(d))
+		}
 	}
-	switch {
-	case err != nil || sha256Hex(data) != e.Sum:
-		return "", errors.New(manifest.Printable(e.Path) + " was changed on this node after the comparison")
-	case e.Kind == manifest.Link:
-		return "ln -s -- " + shellescape.Quote(string(data)) + ` "$stage/.next"`, nil
-	}
-	return "{\n" + Print(data) + "\n} >\"$stage/.next\"", nil
+	s.after = slices.Concat(s.after, commands("relabel", names), commands("sync -f 2>/dev/null", dirs))
 }
