@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-
-	"example.org/classicha.git/heartbeatd/admin/storage"
 )
 
 // Data changes the disks, the file systems and the data directories of a host.
@@ -24,9 +22,6 @@ type Data interface {
 	Unmount(ctx context.Context, dir string) error
 	// CreateDirs gives a missing directory the owner of its parent.
 	CreateDirs(ctx context.Context, dirs []string) error
-	// CopyData copies the data directories of a job onto its new file system, which it leaves mounted read-only on
-	// storage.Scratch.
-	CopyData(ctx context.Context, job *storage.Job) error
 	// Retire marks directories as stale copies of the data on a disk, and closes them. It skips a mount point.
 	Retire(ctx context.Context, dirs []string, disk string) error
 	// Reopen undoes Retire.
@@ -76,14 +71,6 @@ func (m *machine) Unmount(ctx context.Context, dir string) error {
 
 func (m *machine) CreateDirs(ctx context.Context, dirs []string) error {
 	return m.change(ctx, "data.create", dirs...)
-}
-
-func (m *machine) CopyData(ctx context.Context, job *storage.Job) error {
-	args := []string{job.Device(), job.FS(), storage.Scratch}
-	for _, dir := range job.Dirs() {
-		args = append(args, dir, job.CopyOf(dir))
-	}
-	return m.change(ctx, "data.copy", args...)
 }
 
 func (m *machine) Retire(ctx context.Context, dirs []string, disk string) error {

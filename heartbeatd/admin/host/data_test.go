@@ -45,7 +45,7 @@ func TestCompareTrees(t *testing.T) {
 			continue
 		}
 		sh(t, dir, "cp -a a b; cd b; "+damage)
-		if err := compareTrees(t.Context(), dir+"/a", dir+"/b"); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if err := compareTrees(t.Context(), dir+"/a", dir+"/b", nil); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("after %q: %v, want %q", damage, err, want)
 		}
 	}

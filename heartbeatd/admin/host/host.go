@@ -47,6 +47,7 @@ type Host interface {
 type Local interface {
 	Host
 	Survey
+	Copier
 	Site
 	Backups
 	WitnessClient

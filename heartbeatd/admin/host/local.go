@@ -30,6 +30,7 @@ const RunDir = "/run/hb"
 type local struct {
 	machine
 	discovered sync.Map // This has a services.Layout for each word.
+	settled    settled  // This is what the early pass of a copy has verified.
 }
 
 func (l *local) Env() config.Env { return sysenv.Env(l.dir) }

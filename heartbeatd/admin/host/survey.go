@@ -36,8 +36,6 @@ type Survey interface {
 	AdoptGuest(ctx context.Context, name string, resume bool, peers []Host) (*Adoption, error)
 	// Demand returns what a copy of the directories needs.
 	Demand(ctx context.Context, dirs []string) (storage.Demand, error)
-	// VerifyCopy compares what CopyData has written with the original.
-	VerifyCopy(ctx context.Context, job *storage.Job) error
 	// Foresee returns the failures that hb_check would report after a setup, as far as they can be known before anything
 	// is written. texts replace the files with their names.
 	// It also returns the warnings about data that would not fail over.
@@ -94,15 +92,6 @@ func (l *local) PausableGroups(ctx context.Context, conf *config.Config) []int {
 
 func (l *local) Demand(ctx context.Context, dirs []string) (storage.Demand, error) {
 	return survey(ctx, dirs)
-}
-
-func (l *local) VerifyCopy(ctx context.Context, job *storage.Job) error {
-	for _, dir := range job.Dirs() {
-		if err := compareTrees(ctx, dir, job.CopyOf(dir)); err != nil {
-			return fmt.Errorf("the copy differs from the original: %w", err)
-		}
-	}
-	return nil
 }
 
 func (l *local) Foresee(texts map[string]string) (list, warnings []storage.Refusal) {

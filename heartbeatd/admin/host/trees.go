@@ -16,11 +16,11 @@ import (
 )
 
 // compareTrees verifies that everything below original is also below copied, with the same type, mode, owner, contents,
-// extended attributes (which include the ACLs) and hard links.
-func compareTrees(ctx context.Context, original, copied string) error {
-	c := comparison{links: map[uint64]uint64{}, a: make([]byte, 1<<20), b: make([]byte, 1<<20)}
+// extended attributes (which include the ACLs) and hard links. It skips the files that are settled.
+func compareTrees(ctx context.Context, original, copied string, known settled) error {
+	c := newComparison()
 	return filepath.WalkDir(original, func(path string, _ fs.DirEntry, err error) error {
-		if err != nil {
+		if err != nil || known.has(path) {
 			return err
 		}
 		if err := c.entry(ctx, path, copied+path[len(original):]); err != nil {
@@ -33,6 +33,10 @@ func compareTrees(ctx context.Context, original, copied string) error {
 type comparison struct {
 	links map[uint64]uint64 // the inode of the copy, for each original inode with several names
 	a, b  []byte
+}
+
+func newComparison() *comparison {
+	return &comparison{links: map[uint64]uint64{}, a: make([]byte, 1<<20), b: make([]byte, 1<<20)}
 }
 
 func (c *comparison) entry(ctx context.Context, original, copied string) error {

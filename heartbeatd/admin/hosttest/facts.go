@@ -216,15 +216,6 @@ func (h *twin) Demand(ctx context.Context, _ []string) (storage.Demand, error) {
 	return get(ctx, h, "Demand", func() (storage.Demand, error) { return storage.Demand{}, nil })
 }
 
-func (h *twin) VerifyCopy(ctx context.Context, job *storage.Job) error {
-	return h.do(ctx, "VerifyCopy", func() error {
-		if copied, _ := h.dataAt(storage.Scratch); copied == nil || !maps.Equal(copied.Writes, h.writesIn(job.Dirs())) {
-			return fmt.Errorf("%s: the copy differs from the original", h.Name)
-		}
-		return nil
-	})
-}
-
 func (h *twin) Foresee(map[string]string) (failures, warnings []storage.Refusal) { return nil, nil }
 
 func (h *twin) AnswersPing(netip.Addr) bool { return true }

@@ -123,8 +123,12 @@ func (n *Node) writesIn(dirs []string) map[string]int {
 	return writes
 }
 
-func (h *twin) CopyData(ctx context.Context, job *storage.Job) error {
-	return h.do(ctx, "CopyData", func() error {
+func (h *twin) CopyData(ctx context.Context, job *storage.Job, pass host.Pass) error {
+	method := "CopyData"
+	if pass == host.EarlyPass {
+		method = "CopyDataEarly"
+	}
+	return h.do(ctx, method, func() error {
 		if err := h.mount(job.Device(), storage.Scratch); err != nil {
 			return err
 		}

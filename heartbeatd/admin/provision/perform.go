@@ -129,6 +129,8 @@ func (c *Cluster) performOn(ctx context.Context, s *storage.State, kind storage.
 		return c.pause(ctx, n)
 	case storage.StopServices:
 		return c.stop(ctx, n)
+	case storage.Precopy:
+		return c.precopy(ctx)
 	case storage.Copy:
 		return c.copyData(ctx, s)
 	case storage.Unchanged:

@@ -127,10 +127,14 @@ func (c *Cluster) copyData(ctx context.Context, s *storage.State) (err error) {
 	if s.Progress.Original, err = here.Fingerprint(ctx, c.Job.Dirs()); err != nil {
 		return err
 	}
-	if err := here.CopyData(ctx, c.Job); err != nil {
+	return here.CopyData(ctx, c.Job, host.LastPass)
+}
+
+func (c *Cluster) precopy(ctx context.Context) error {
+	if err := c.Session.Here.CreateDirs(ctx, c.Job.Dirs()); err != nil {
 		return err
 	}
-	return here.VerifyCopy(ctx, c.Job)
+	return c.Session.Here.CopyData(ctx, c.Job, host.EarlyPass)
 }
 
 func (c *Cluster) requireUnchanged(ctx context.Context, s *storage.State) error {

@@ -32,7 +32,8 @@ const (
 	AwaitSync
 	Reopen
 	Format
-	Pause // This is StopServices, except that the first node starts its services again at the next boot.
+	Precopy // This is Copy while the services run.
+	Pause   // This is StopServices, except that the first node starts its services again at the next boot.
 	StopServices
 	Copy
 	Unchanged
@@ -50,7 +51,7 @@ var kindNames = map[Kind]string{
 	AwaitSync: "wait until the mirror is in sync", Reopen: "unmark the original data", Format: "create the file system",
 	StopServices: "disable and stop the services", Copy: "copy the data", Demote: "unmount the mirror", Retire: "mark the original data as stale",
 	Wipe: "erase the peer's disk", Release: "unmount the former volume", ForceSource: "start the initial sync",
-	Pause: "stop the services", Unchanged: "check that the original data is unchanged",
+	Precopy: "copy the data while the services run", Pause: "stop the services", Unchanged: "check that the original data is unchanged",
 	Prepare: "prepare the services", Trust: "set up ssh",
 	Start: "start the cluster", AwaitOK: "wait until hb mon reports OK", Check: "run hb check",
 }
@@ -220,9 +221,15 @@ func (s *steps) moveData() {
 	if s.needsCopy() {
 		s.add(Format, here, "Create an %s file system on the mirror.", s.Job.FS())
 	}
+	dirs, size := s.Job.DirList()+" of "+s.names(here), s.Facts[0].Data.size()
+	copyText := fmt.Sprintf("Copy %s (%s) onto the mirror, and verify the copy.", dirs, size)
+	if s.needsCopy() && s.usesOriginal() {
+		s.add(Precopy, here, "While the service runs, copy %s (%s so far) onto the mirror, and verify the copy.", dirs, size)
+		copyText = "Copy and verify what has changed meanwhile."
+	}
 	s.stopServices(Pause)
 	if s.needsCopy() {
-		s.add(Copy, here, "Copy %s of %s (%s) onto the mirror, and verify the copy.", s.Job.DirList(), s.names(here), s.sizeToCopy())
+		s.add(Copy, here, "%s", copyText)
 		s.record(Copied)
 	}
 	s.add(Demote, here, "")
@@ -319,18 +326,6 @@ func (s *State) usesOriginal() bool {
 }
 
 func (d *Disk) hasMetadata() bool { return slices.Contains(d.Signatures, "drbd") }
-
-// sizeToCopy allows for a running service, which may write all its data when it stops.
-func (s *State) sizeToCopy() string {
-	switch d := &s.Facts[0].Data; {
-	case !s.usesOriginal():
-		return d.size()
-	case d.Files == 0:
-		return "whatever the service writes when it stops"
-	default:
-		return d.size() + ", and whatever the service writes when it stops"
-	}
-}
 
 func (d *Data) size() string {
 	if d.Files == 0 {

@@ -36,7 +36,8 @@ Without a service, --name and --disk make a group that only mirrors a directory.
 With --disk, it creates a mirror with the next free resource name, device and TCP port (7789 for the second mirror).
 With --size, the mirror is in a new file, which is /var/lib/drbd/SERVICE.img unless --disk names another.
 It refuses directories that omit data which the service's settings or StateDirectory= name, or which it has open for writing, unless --unmirrored names it.
-It then stops the services, copies their data onto the mirror, verifies the copy, and starts the group.
+It copies and verifies the data while the services run. It then stops them, repeats that for the files that have changed
+or were open for writing, and starts the group.
 The original data stays below the mount point; see THE ORIGINAL DATA in hb_init(8).
 If no service listens on the virtual IP, the verb finishes its work and says what is left to do.
 

@@ -186,7 +186,7 @@ func TestGivingUpCanBeInterrupted(t *testing.T) {
 }
 
 func TestAFailedCopyStartsTheServiceAgain(t *testing.T) {
-	for name, request := range map[string]string{"copy": "a.CopyData", "volume": "a.VerifyCopy", "guest": "a.CopyGuest"} {
+	for name, request := range map[string]string{"copy": "a.CopyData", "volume": "a.CopyData", "guest": "a.CopyGuest"} {
 		synctest.Test(t, func(t *testing.T) {
 			c := addCases[name]
 			w := c.world(t)

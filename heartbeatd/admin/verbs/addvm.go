@@ -135,6 +135,8 @@ func (g *guestAddition) describe(steps []storage.Step, job *storage.Job) {
 	}
 	for i, step := range steps {
 		switch step.Kind {
+		case storage.Precopy:
+			steps[i].Text = ""
 		case storage.Pause:
 			steps[i].Text = fmt.Sprintf("SHUT DOWN guest %s, and remove it from libvirt on %s, which ends its autostart. It is down until the cluster has started it.", g.name, change.List(g.c.Reached()))
 		case storage.Copy:
@@ -153,6 +155,8 @@ func (g *guestAddition) perform(ctx context.Context, kind storage.Kind, s *stora
 	}
 	here := g.c.Here
 	switch kind {
+	case storage.Precopy: // A guest that runs changes all its files.
+		return true, nil
 	case storage.Pause:
 		for _, peer := range g.c.Reached()[1:] {
 			if err := g.c.On(peer).RetireGuest(ctx, g.name); err != nil {

@@ -88,19 +88,32 @@ create() {
 	done
 }
 
-# copy DEVICE TYPE MOUNT-POINT [FROM TO]...: it closes the top directory, so that a copy below it is no easier to reach than
+# open_copy DEVICE MOUNT-POINT TYPE
+open_copy() { if mountpoint -q "$2"; then mount -o remount,rw "$2"; else mount_on "$@"; fi; }
+
+# copy_tree PASS FROM TO: cp skips the files that the early pass has left, because they have the time of their originals.
+# In that pass, only a full or failing disk is an error.
+copy_tree() {
+	mkdir -p "$3"
+	if [ "$1" = last ]; then
+		cp -au --sparse=auto "$2/." "$3/"
+	elif cp -a --sparse=auto "$2/." "$3/" 2>&1 | grep -E ': (No space left on device|Input/output error|Read-only file system)$' | sed -n 1p | grep .; then
+		return 1
+	fi
+}
+
+# copy PASS DEVICE TYPE MOUNT-POINT [FROM TO]...: it closes the top directory, so that a copy below it is no easier to reach than
 # through its bind mount. A single data directory replaces that mode with its own. cp ignores a failure to copy an
 # extended attribute; the comparison finds those that matter. The new mount makes that comparison read the disk.
 copy() {
-	device=$1 type=$2 top=$3
-	shift 3
-	mount_on "$device" "$top" "$type"
+	pass=$1 device=$2 type=$3 top=$4
+	shift 4
 	chmod 700 "$top"
 	adopt=yes
 	[ -d "$top/lost+found" ] && [ ! -e "${1:-}/lost+found" ] || adopt= # The original's own is copied and compared.
 	while [ $# -gt 0 ]; do
-		mkdir -p "$2"
-		cp -a --sparse=auto "$1/." "$2/"
+		copy_tree "$pass" "$1" "$2"
+		[ "$pass" = last ] || sync -f "$1" # Otherwise that happens during the outage.
 		shift 2
 	done
 	# A service that reads its whole directory, as pg_basebackup does, fails on a lost+found that belongs to root.
