@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/admin/change"
+	"example.org/classicha.git/heartbeatd/admin/files"
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/provision"
 	"example.org/classicha.git/heartbeatd/admin/run"
@@ -38,6 +40,8 @@ type adding struct {
 	texts   []setup.File   // These are appended to the files.
 	first   []run.Step     // These steps prepare the cluster while the service still runs.
 	begun   bool
+
+	current, next files.Set // These are the files without and with the group.
 }
 
 func (a *addition) changeOptions() change.Options {
@@ -67,6 +71,11 @@ func (a *adding) carryOut(ctx context.Context) error {
 }
 
 func (a *adding) perform(ctx context.Context, step storage.Step) error {
+	if step.Kind == storage.Pause {
+		if err := a.editFiles(ctx); err != nil {
+			return err
+		}
+	}
 	if step.Kind == storage.Pause || step.Kind == storage.StopServices {
 		if err := a.NoteStop(ctx, a.record.note()); err != nil {
 			return err
@@ -98,7 +107,6 @@ func (a *addition) note() stopnote.Note {
 	return n
 }
 
-// apply reads the files again, because the copy may have taken hours, in which the operator may have edited them.
 func (a *adding) apply(ctx context.Context) error {
 	if err := a.save(ctx, a.state.Progress); err != nil {
 		return err
@@ -106,8 +114,17 @@ func (a *adding) apply(ctx context.Context) error {
 	if err := a.nodes.HandOver(ctx); err != nil {
 		return err
 	}
+	if err := a.editFiles(ctx); err != nil {
+		return err
+	}
+	return change.Apply(ctx, a.Session, a.next, a.record.changeOptions())
+}
+
+// editFiles reads the files again, because the copy may have taken hours, in which the operator may have edited them.
+// It examines the nodes only if the files have changed since its last call, so that this precedes the outage.
+func (a *adding) editFiles(ctx context.Context) error {
 	current, err := change.Current(ctx, a.Session)
-	if err != nil {
+	if err != nil || maps.Equal(current, a.current) {
 		return err
 	}
 	next, _, err := withAddition(current, a.Env(), a.texts)
@@ -120,7 +137,8 @@ func (a *adding) apply(ctx context.Context) error {
 	if next, err = a.withProofs(next); err != nil {
 		return err
 	}
-	return change.Apply(ctx, a.Session, next, a.record.changeOptions())
+	a.current, a.next = current, next
+	return nil
 }
 
 // recover follows a failure or Ctrl-C. It returns a sentence about the service.

@@ -3,8 +3,9 @@
 
 persistent=/etc/systemd/system runtime=/run/systemd/system dry_run=''
 
+# enable skips systemctl enable if it can, because that reloads systemd up to three times.
 enable() {
-	systemctl -q enable -- "$@"
+	[ "$(systemctl is-enabled -- "$@" 2>/dev/null | grep -cx enabled)" = $# ] || systemctl -q enable -- "$@"
 	sync -f /etc
 }
 
