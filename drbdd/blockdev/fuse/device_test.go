@@ -220,8 +220,8 @@ func testBuffersUsedUp(t *testing.T) {
 		}
 		m.WaitHeld(3)
 		time.Sleep(20 * time.Millisecond)
-		if n := m.WaitHeld(3); n >= writers {
-			t.Errorf("%d requests of %d bytes are with the backend at a time, but there is less memory", n, size)
+		if n := m.WaitHeld(3); n >= blockdev.QueueDepth { // The kernel splits the requests, and then fills its queue.
+			t.Errorf("%d requests of %d bytes are with the backend at a time, but there is less memory", n, blockdev.QueueRequest)
 		}
 		m.ReleaseHeld(nil)
 		wg.Wait()

@@ -45,6 +45,9 @@ func wantDefaults(t *testing.T, d *Device, m *blocktest.Mem) {
 			t.Errorf("%s of %s is still %q", name, d.Loop(), value)
 		}
 	}
+	if depth, size := queueSetting(t, d.st.Loop, "nr_requests"), queueSetting(t, d.st.Loop, "max_sectors_kb"); depth != "32" || size != "128" {
+		t.Errorf("a commit can wait behind %s requests of %s KiB", depth, size)
+	}
 	a := blocktest.Open(t, d.Device())
 	defer a.Close()
 	before := len(m.Log())

@@ -7,7 +7,6 @@ package chunksum
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding"
 	"encoding/binary"
 )
 
@@ -29,13 +28,19 @@ type Sum [SumSize]byte
 // Page has the checksums of consecutive chunks.
 type Page [PageChunks]Sum
 
+// resumable is what each hash of the standard library implements.
+type resumable interface {
+	MarshalBinary() ([]byte, error)
+	UnmarshalBinary(state []byte) error
+}
+
 // afterZeroBlock is the state of SHA-256 after zeroBlock. It spares the CPU the empty part of a disk.
 var (
 	zeroBlock      [BlockSize]byte
 	afterZeroBlock = func() []byte {
 		h := sha256.New()
 		h.Write(zeroBlock[:])
-		state, _ := h.(encoding.BinaryMarshaler).MarshalBinary() // It never fails.
+		state, _ := h.(resumable).MarshalBinary() // It never fails.
 		return state
 	}()
 )
@@ -48,7 +53,7 @@ func Hashes(offset uint64, data []byte) []byte {
 	var place [8]byte
 	for at := 0; at < len(data); at += BlockSize {
 		if block := data[at:min(at+BlockSize, len(data))]; bytes.Equal(block, zeroBlock[:]) {
-			_ = h.(encoding.BinaryUnmarshaler).UnmarshalBinary(afterZeroBlock) // It has made that state.
+			_ = h.(resumable).UnmarshalBinary(afterZeroBlock) // It has made that state.
 		} else {
 			h.Reset()
 			h.Write(block)
