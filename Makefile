@@ -25,7 +25,7 @@
 #   make next             guides and verbs on Debian testing, with uutils and sudo-rs
 #   make soak-cluster     the daemons must not grow under constant administration [MINUTES=60]
 #   make interop-kernel   drbdd beside the kernel's DRBD, in virtual machines
-#   make bench            also bench-drbd, bench-drill, bench-kernel, bench-rivals, bench-scrub
+#   make bench            also bench-drbd, bench-drill, bench-kernel, bench-rivals, bench-scrub, bench-verbs
 # Targets that need root run in a cached Debian 13 system [DEBIAN=12]. docs/internals/testing.md describes all targets.
 
 PREFIX     = /usr
@@ -65,7 +65,7 @@ LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 # cache: it does not know of the programs that tests build and start.
 TESTS = $(filter-out |,$(subst ',,$(GATE) $(PREPARE) $(LONG))) gate test-system skips test check compile test-packages test-daemons \
 	sim sim-hashes sim-fresh fuzz soak soak-drbd soak-databases e2e pair bench-scrub kernel-subset interop-kernel availability \
-	docs recording hosts next soak-cluster bench-rivals bench-drill overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
+	docs recording hosts next soak-cluster bench-rivals bench-drill bench-verbs overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
 .PHONY: site figures all help build install install-heartbeatd install-drbdd packages release clean stores test-status bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
@@ -96,7 +96,7 @@ demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-scrub databases: SETS = drbd databases
 bench-drbd: SETS = bench
-availability recording campaign bench-rivals bench-drill overload soak-cluster life arguments changes harmless vm playground next: SETS = machines
+availability recording campaign bench-rivals bench-drill bench-verbs overload soak-cluster life arguments changes harmless vm playground next: SETS = machines
 hosts: SETS = hosts
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
@@ -453,6 +453,10 @@ bench-rivals:
 # bench-drill: what a standby drill costs pgbench and a failover.
 bench-drill:
 	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_RUNS=$(RUNS) $(GOTEST) -timeout 1h -v -run '^TestDrillCost$$' ./tests/availability
+
+# bench-verbs: the time, the processes and the outage of the verbs of hb. COMMIT=571af659 adds the figures of that commit.
+bench-verbs:
+	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_VERBS=yes AVAILABILITY_COMMIT=$(COMMIT) $(GOTEST) -timeout 2h -v -run '^TestVerbCost$$' ./tests/availability
 
 # overload: no false failover during MINUTES of CPU, memory and disk overload with packet loss.
 overload:

@@ -144,10 +144,7 @@ func newVenue(t *testing.T, image *machines.System, number int) *venue {
 	h, start := drawHistory(number), time.Now()
 	options := machines.SiteOptions{DiskSize: 256 << 20, Witness: h.setup.hasWitness(), FallibleVar: true, SpareDisks: true, SpareSize: 64 << 20, Manager: machines.Networkd}
 	v := &venue{cluster: &cluster{t: t, Site: machines.NewSite(t, image, options)}, history: h}
-	for _, m := range v.Nodes() { // Each node gets the key that all servers accept.
-		must(t, machines.RunOnHost("cp", "-a", v.Machine("client").Path("/root/.ssh"), m.Path("/root")))
-		v.run(m.Name(), "sed -i 's/^witness /witness,"+witnessAddress+" /' .ssh/known_hosts")
-	}
+	v.shareKeys()
 	v.run("serv-a", createDatabase)
 	times := []time.Duration{time.Since(start).Round(time.Second)}
 	for _, s := range h.stages {

@@ -129,6 +129,14 @@ func (c *cluster) run(machine, script string) {
 	}
 }
 
+// shareKeys gives each node the ssh key that all servers accept.
+func (c *cluster) shareKeys() {
+	for _, m := range c.Nodes() {
+		must(c.t, machines.RunOnHost("cp", "-a", c.Machine("client").Path("/root/.ssh"), m.Path("/root")))
+		c.run(m.Name(), "sed -i 's/^witness /witness,"+witnessAddress+" /' .ssh/known_hosts")
+	}
+}
+
 // install follows docs/how-to/postgresql.md, and changes nothing that the verbs write.
 func (c *cluster) install(s setup) {
 	c.run("serv-a", createDatabase)
