@@ -67,8 +67,8 @@ func (c *Change) planServices(ctx context.Context) (err error) {
 		return err
 	}
 	wasCompared := inScope(before.Manifest)
-	for _, e := range c.scan.Manifest.Entries { // Its warning would take the change back a minute later.
-		if e.Sum == samefiles.ReasonTooMany && !slices.Contains(before.Manifest.Roots, e.Path) && !c.Options.KeepWarnings {
+	for _, e := range c.scan.Entries { // Its warning would take the change back a minute later.
+		if e.Sum == samefiles.ReasonTooMany && !slices.Contains(before.Roots, e.Path) && !c.Options.KeepWarnings {
 			return fmt.Errorf(`%s cannot be under "same", because %s; name a smaller directory, or put it on a mirror`, manifest.Printable(e.Path), e.Sum)
 		}
 	}
