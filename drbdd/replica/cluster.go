@@ -42,6 +42,10 @@ func (v *volume) request(c state.Change, done func(wire.Result)) {
 			v.logf(Error, "A disk was attached while the state change request to the peer was pending")
 			rc = wire.InTransientState
 		}
+		if rc.Ok() && state.WouldUpgrade(v.state(), c, r.env(v)) { // The peer has taken the disk for good too.
+			r.lose(wire.NetworkFailure, "a disk has had an error while the state change request was pending; reconnecting")
+			rc = wire.NoUpToDateDisk
+		}
 		if rc.Ok() {
 			if rc = v.agreed(c); !rc.Ok() && promotes(c) {
 				v.sendState() // the peer takes this node for Primary

@@ -62,6 +62,12 @@ func upgrades(wish, ns State) bool {
 	return false
 }
 
+// WouldUpgrade reports whether a change that is forced would take a disk for better than it is.
+func WouldUpgrade(os State, c Change, env Env) bool {
+	ns, rc, _ := Decide(os, c, env, true)
+	return rc.Ok() && upgrades(Apply(os, c), ns)
+}
+
 // Refusal is what the log says about a refused change (drbd-cli 8).
 func Refusal(os, wanted State, rc wire.Result) []string {
 	text := rc.Text()
