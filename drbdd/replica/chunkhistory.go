@@ -24,7 +24,7 @@ func (m *media) noteHistory(d *Disk) {
 // The peer's checksums then speak for this disk too, apart from the writes that were in flight.
 func historyAtAttach(v *volume, super *metadata.Superblock, wasSynchronous bool) chunksum.History {
 	switch {
-	case super.UUIDs.Bitmap != 0:
+	case super.UUIDs.Bitmap != 0, super.Flags.Has(metadata.PeerOutdated): // A connected peer whose disk has had an error gets no writes.
 		return chunksum.Unknown
 	case !super.Find(false, false).CrashedPrimary: // A Secondary can have a write that its Primary lost in a crash.
 		return chunksum.Unconfirmed

@@ -265,3 +265,20 @@ func TestCopyThatWasGivenUpRepairsNothing(t *testing.T) {
 		})
 	}
 }
+
+// A connected peer whose disk has had an error gets no more writes, so its checksums say nothing about the source.
+func TestResyncAfterCrashKeepsWritesThatTheFailedPeerHasMissed(t *testing.T) {
+	a, b := scrubbedPair(t, func(s *timedSetup) { s.options.OnIOError = replica.PassOn })
+	a.readOnly = true
+	a.request(replica.Write, 3*chunksum.Blocks, 9)
+	a.readOnly = false
+	a.command(replica.SecondaryCmd{})
+	a.pair.run(time.Second)
+	b.command(replica.PrimaryCmd{})
+	a.pair.run(time.Second)
+	wantEqual(t, "the peer's disk", b.volume().Pdsk, wire.Inconsistent)
+	b.request(replica.Write, 1, 9)
+	b.crash(replica.NewMinor{})
+	b.connect()
+	wantEqual(t, "the written block", [2]byte{a.blocks[1], b.blocks[1]}, [2]byte{9, 9})
+}
