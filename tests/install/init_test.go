@@ -70,7 +70,7 @@ func TestRecipeInit(t *testing.T) {
 	// Neither heartbeat nor the lack of it has kept the database from starting, and this row must not be lost.
 	f.expect("serv-a", "! systemctl -q is-active heartbeat && "+fmt.Sprintf(sql, "insert into t values (2)"), 0, "INSERT")
 	f.interruptAt("Disable postgresql", kill)
-	f.interruptAt("Copy /var", "kill -STOP $!")
+	f.interruptAt("Copy and verify", "kill -STOP $!")
 	noError(f.t, f.Event("serv-b loses power"))
 	f.expect("serv-a", "pid=$(cat /root/init.pid); kill -CONT $pid; timeout 300 tail --pid=$pid -f /dev/null; cat /root/init.log", 0, "failed: serv-b.*postgresql is STOPPED on serv-a.*original data .* is intact")
 	f.powerCycle("serv-b")

@@ -224,7 +224,7 @@ func (s *steps) moveData() {
 	dirs, size := s.Job.DirList()+" of "+s.names(here), s.Facts[0].Data.size()
 	copyText := fmt.Sprintf("Copy %s (%s) onto the mirror, and verify the copy.", dirs, size)
 	if s.needsCopy() && s.usesOriginal() {
-		s.add(Precopy, here, "While the service runs, copy %s (%s so far) onto the mirror, and verify the copy.", dirs, size)
+		s.add(Precopy, here, "Copy %s (%s so far) onto the mirror while the service runs, and verify the copy.", dirs, size)
 		copyText = "Copy and verify what has changed meanwhile."
 	}
 	s.stopServices(Pause)
