@@ -40,7 +40,7 @@ func (v *volume) newCurrent() {
 		v.logf(Warn, "bm UUID was already set")
 	}
 	b.meta.SetUUIDs(own)
-	v.persistCurrent()
+	v.persistCurrent(v.seen())
 }
 
 // replaceCurrent begins a new generation of data that the peer lacks already. A Primary that lost it, in
@@ -50,15 +50,16 @@ func (v *volume) replaceCurrent() {
 	own := v.dsk.meta.UUIDs()
 	gi.ReplaceCurrent(&own, v.r.randomUUID(), v.st.Role == wire.Primary)
 	v.dsk.meta.SetUUIDs(own)
-	v.persistCurrent()
+	v.persistCurrent(currency.OnlyHere) // The disk keeps no trace of the old UUID, so the next daemon could not find that one.
 }
 
 // persistCurrent writes the new current UUID to the super block, and holds the acknowledgements that rely on it until then.
-func (v *volume) persistCurrent() {
+// seen is what a successor must find meanwhile.
+func (v *volume) persistCurrent(seen uint64) {
 	b := v.dsk
 	current := b.meta.UUIDs().Current
 	b.deriveFlags()
-	v.data.GenerationBegan(current, v.seen())
+	v.data.GenerationBegan(current, seen)
 	v.logUUIDs("new current UUID")
 	unblock := func() {}
 	if v.st.PeerMayWrite() && v.r.peer.up {

@@ -21,8 +21,8 @@ type applications struct {
 
 // Seen returns a UUID with these special meanings.
 const (
-	// onlyHere replaces a generation that the peer has too, but without all that applications saw. No disk has this UUID.
-	onlyHere = 1
+	// OnlyHere replaces a generation that the peer has too, but without all that applications saw. No disk has this UUID.
+	OnlyHere = 1
 	// onOwnDisk is the lowest bit. It is set if applications saw the generation on the local disk, which may have continued
 	// from it since. If they saw it on the peer's disk, what the local disk made of it is other data.
 	onOwnDisk = 1
@@ -54,7 +54,7 @@ func (f *Facts) Seen(role wire.Role, disk wire.DiskState, unconfirmed bool) uint
 	case a.awaited != 0:
 		return a.awaited
 	case role == wire.Primary && peerLacks:
-		return onlyHere
+		return OnlyHere
 	case a.unwritten != 0 && Same(a.exposed, a.unwritten):
 		return a.before
 	case disk != wire.UpToDate:
@@ -106,15 +106,15 @@ func (f *Facts) Waiting() bool { return f.apps.awaited != 0 }
 
 // Awaits reports whether applications wait for the given generation.
 func (f *Facts) Awaits(uuid uint64) bool {
-	return f.apps.awaited != onlyHere && Same(uuid, f.apps.awaited)
+	return f.apps.awaited != OnlyHere && Same(uuid, f.apps.awaited)
 }
 
 // AwaitsGeneration reports whether applications wait for a generation that either disk could have.
-func (f *Facts) AwaitsGeneration() bool { return f.Waiting() && f.apps.awaited != onlyHere }
+func (f *Facts) AwaitsGeneration() bool { return f.Waiting() && f.apps.awaited != OnlyHere }
 
 // Awaited describes the data that applications wait for.
 func (f *Facts) Awaited() string {
-	if f.apps.awaited == onlyHere {
+	if f.apps.awaited == OnlyHere {
 		return "data that may exist only on this node's disk"
 	}
 	return fmt.Sprintf("data with current UUID=%016X", f.apps.awaited)
@@ -128,7 +128,7 @@ func (f *Facts) LacksAwaited(v Volume, upgrades bool) bool {
 		return false
 	case !v.HasDisk:
 		return v.PeerUUIDs == nil || (!f.Awaits(v.PeerUUIDs.Current) && !f.peerContinuedFromAwaited(v, v.Peer))
-	case f.apps.awaited == onlyHere:
+	case f.apps.awaited == OnlyHere:
 		return false
 	case v.Disk >= wire.Consistent || upgrades:
 		// If they saw the data on this disk, the disk may be one generation ahead of what the previous daemon saved.

@@ -341,7 +341,7 @@ func TestProvisionalDiskWithoutPeer(t *testing.T) {
 
 // TestSeen checks what the next daemon looks for. The lowest bit says that applications saw it on the local disk.
 func TestSeen(t *testing.T) {
-	const onlyHere = 1
+	const OnlyHere = 1
 	begins := func(f *currency.Facts, _ *currency.Volume) { f.GenerationBegan(newer, current) }
 	persisted := func(f *currency.Facts, _ *currency.Volume) { f.GenerationPersisted(newer) }
 	for _, c := range []struct {
@@ -353,8 +353,8 @@ func TestSeen(t *testing.T) {
 		{"nothing has happened", serving, nil, false, current},
 		{"the new generation may not reach the disk", alone, begins, false, current | 1},
 		{"it is on disk", alone, then(begins, persisted), false, newer},
-		{"the peer can lose acknowledged writes", serving, nil, true, onlyHere},
-		{"only the failed disk has some writes", diskless, lostUnsentWrites, false, onlyHere},
+		{"the peer can lose acknowledged writes", serving, nil, true, OnlyHere},
+		{"only the failed disk has some writes", diskless, lostUnsentWrites, false, OnlyHere},
 		{"the Primary works with the peer's disk", diskless, func(f *currency.Facts, _ *currency.Volume) { f.Expose(current | 1) }, false, current},
 		{"applications of the previous daemon wait", inSync, func(f *currency.Facts, _ *currency.Volume) { f.Await(older) }, false, older},
 	} {
