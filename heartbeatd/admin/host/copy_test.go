@@ -2,6 +2,7 @@ package host
 
 import (
 	"os"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -39,7 +40,7 @@ func TestLastPassCatchesEveryChange(t *testing.T) {
 	var s settled
 	pass := func(p Pass, meanwhile string) {
 		t.Helper()
-		if err := s.copyTrees(t.Context(), p, []string{dir + "/a", dir + "/b"}, func() error {
+		if err := s.copyTrees(t.Context(), p, []string{dir + "/a", dir + "/b"}, new(atomic.Int64), func() error {
 			function(t, dir, "data", "", "copy_tree "+string(p)+" a b; cd a; "+keepTimes+meanwhile)
 			return nil
 		}); err != nil {
@@ -55,10 +56,10 @@ func TestLastPassCatchesEveryChange(t *testing.T) {
 	sh(t, dir+"/a", keepTimes+`overwrite after; mv old new; mv one x; mv two one; mv x two; rm -r gone; chmod 600 mode
 		rmdir todir; echo >todir; rm tofile; mkdir tofile; ln -sfn two link; echo >added`)
 	pass(LastPass, ":")
-	if err := compareTrees(t.Context(), dir+"/a", dir+"/b", nil); err != nil {
+	if err := newComparison(new(atomic.Int64)).trees(t.Context(), dir+"/a", dir+"/b", nil); err != nil {
 		t.Error(err)
 	}
-	if err := compareTrees(t.Context(), dir+"/b", dir+"/a", nil); err != nil {
+	if err := newComparison(new(atomic.Int64)).trees(t.Context(), dir+"/b", dir+"/a", nil); err != nil {
 		t.Errorf("the copy has more than the original: %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -45,7 +46,7 @@ func TestCompareTrees(t *testing.T) {
 			continue
 		}
 		sh(t, dir, "cp -a a b; cd b; "+damage)
-		if err := compareTrees(t.Context(), dir+"/a", dir+"/b", nil); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if err := newComparison(new(atomic.Int64)).trees(t.Context(), dir+"/a", dir+"/b", nil); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("after %q: %v, want %q", damage, err, want)
 		}
 	}

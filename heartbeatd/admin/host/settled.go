@@ -44,12 +44,12 @@ func (s settled) has(path string) bool {
 
 // add ignores errors, because the last pass copies all that is not settled. It leaves out hard links, which must be
 // copied together.
-func (s settled) add(ctx context.Context, original, copied string) {
+func (s settled) add(ctx context.Context, c *comparison, original, copied string) {
 	var about unix.Statfs_t
 	if unix.Statfs(original, &about) != nil || !slices.Contains(keepsCtime, int64(about.Type)) { //nolint:unconvert // The type depends on the CPU.
 		return
 	}
-	before, written, c := time.Now().Add(-ctimeMargin), writtenInodes(), newComparison()
+	before, written := time.Now().Add(-ctimeMargin), writtenInodes()
 	_ = filepath.WalkDir(original, func(path string, d fs.DirEntry, err error) error {
 		var st unix.Stat_t
 		if err == nil && d.Type().IsRegular() && unix.Lstat(path, &st) == nil && st.Nlink == 1 && !written[st.Ino] &&

@@ -11,14 +11,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 )
 
-// compareTrees verifies that everything below original is also below copied, with the same type, mode, owner, contents,
+// trees verifies that everything below original is also below copied, with the same type, mode, owner, contents,
 // extended attributes (which include the ACLs) and hard links. It skips the files that are settled.
-func compareTrees(ctx context.Context, original, copied string, known settled) error {
-	c := newComparison()
+func (c *comparison) trees(ctx context.Context, original, copied string, known settled) error {
 	return filepath.WalkDir(original, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || known.has(path) {
 			return err
@@ -33,10 +33,11 @@ func compareTrees(ctx context.Context, original, copied string, known settled) e
 type comparison struct {
 	links map[uint64]uint64 // the inode of the copy, for each original inode with several names
 	a, b  []byte
+	read  *atomic.Int64 // This counts the bytes, in whole blocks.
 }
 
-func newComparison() *comparison {
-	return &comparison{links: map[uint64]uint64{}, a: make([]byte, 1<<20), b: make([]byte, 1<<20)}
+func newComparison(read *atomic.Int64) *comparison {
+	return &comparison{read: read, links: map[uint64]uint64{}, a: make([]byte, 1<<20), b: make([]byte, 1<<20)}
 }
 
 func (c *comparison) entry(ctx context.Context, original, copied string) error {
@@ -89,9 +90,11 @@ func (c *comparison) contents(ctx context.Context, original, copied string) erro
 		return err
 	}
 	defer func() { _ = b.Close() }()
+	_ = unix.Fadvise(int(b.Fd()), 0, 0, unix.FADV_DONTNEED) //nolint:gosec // The copy has been flushed, so this makes the comparison read the disk.
 	for ctx.Err() == nil {
 		n, errA := readBlock(a, c.a)
 		m, errB := readBlock(b, c.b)
+		c.read.Add((int64(n) + blockSize - 1) / blockSize * blockSize)
 		switch {
 		case errA != nil || errB != nil:
 			return errors.Join(errA, errB)

@@ -123,7 +123,7 @@ func (n *Node) writesIn(dirs []string) map[string]int {
 	return writes
 }
 
-func (h *twin) CopyData(ctx context.Context, job *storage.Job, pass host.Pass) error {
+func (h *twin) CopyData(ctx context.Context, job *storage.Job, pass host.Pass, _ func(string, int64)) error {
 	method := "CopyData"
 	if pass == host.EarlyPass {
 		method = "CopyDataEarly"

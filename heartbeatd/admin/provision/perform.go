@@ -130,7 +130,7 @@ func (c *Cluster) performOn(ctx context.Context, s *storage.State, kind storage.
 	case storage.StopServices:
 		return c.stop(ctx, n)
 	case storage.Precopy:
-		return c.precopy(ctx)
+		return c.precopy(ctx, s)
 	case storage.Copy:
 		return c.copyData(ctx, s)
 	case storage.Unchanged:

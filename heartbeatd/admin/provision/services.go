@@ -3,7 +3,9 @@ package provision
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/storage"
@@ -127,14 +129,21 @@ func (c *Cluster) copyData(ctx context.Context, s *storage.State) (err error) {
 	if s.Progress.Original, err = here.Fingerprint(ctx, c.Job.Dirs()); err != nil {
 		return err
 	}
-	return here.CopyData(ctx, c.Job, host.LastPass)
+	return here.CopyData(ctx, c.Job, host.LastPass, c.showCopy(s))
 }
 
-func (c *Cluster) precopy(ctx context.Context) error {
+func (c *Cluster) precopy(ctx context.Context, s *storage.State) error {
 	if err := c.Session.Here.CreateDirs(ctx, c.Job.Dirs()); err != nil {
 		return err
 	}
-	return c.Session.Here.CopyData(ctx, c.Job, host.EarlyPass)
+	return c.Session.Here.CopyData(ctx, c.Job, host.EarlyPass, c.showCopy(s))
+}
+
+// showCopy stays below 100%, because the data may have grown since it was measured.
+func (c *Cluster) showCopy(s *storage.State) func(what string, bytes int64) {
+	return func(what string, bytes int64) {
+		c.Session.Progress(5*time.Second, fmt.Sprintf("%d%% %s", min(99, 100*bytes/max(1, s.Facts[0].Data.Demand.Bytes)), what))
+	}
 }
 
 func (c *Cluster) requireUnchanged(ctx context.Context, s *storage.State) error {

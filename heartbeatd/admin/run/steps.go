@@ -42,8 +42,8 @@ func (s *Session) Printf(format string, args ...any) {
 	s.printed = time.Now()
 }
 
-// progress prints a line if nothing was printed for some time.
-func (s *Session) progress(silence time.Duration, text string) {
+// Progress prints a line if nothing was printed for some time.
+func (s *Session) Progress(silence time.Duration, text string) {
 	s.output.Lock()
 	due := time.Since(s.printed) >= silence
 	s.output.Unlock()
@@ -113,7 +113,7 @@ func (s *Session) perform(ctx context.Context, step Step) error {
 		case err := <-done:
 			return err
 		case <-time.After(time.Second):
-			s.progress(20*time.Second, "This step has been running for "+time.Since(start).Round(time.Second).String()+".")
+			s.Progress(20*time.Second, "This step has been running for "+time.Since(start).Round(time.Second).String()+".")
 		}
 	}
 }
@@ -144,7 +144,7 @@ func (s *Session) Await(ctx context.Context, limit time.Duration, check func() (
 		case waited > limit:
 			return fmt.Errorf("gave up after %s: %s", limit, waiting)
 		case waited > 3*time.Second:
-			s.progress(10*time.Second, "Waiting: "+waiting)
+			s.Progress(10*time.Second, "Waiting: "+waiting)
 		}
 		if !pace.Sleep(ctx, min(200*time.Millisecond+waited/20, 2*time.Second)) {
 			return ctx.Err()

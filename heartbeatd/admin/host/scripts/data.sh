@@ -88,9 +88,6 @@ create() {
 	done
 }
 
-# open_copy DEVICE MOUNT-POINT TYPE
-open_copy() { if mountpoint -q "$2"; then mount -o remount,rw "$2"; else mount_on "$@"; fi; }
-
 # copy_tree PASS FROM TO: cp skips the files that the early pass has left, because they have the time of their originals.
 # In that pass, only a full or failing disk is an error.
 copy_tree() {
@@ -122,6 +119,7 @@ copy() {
 		chcon --reference="$top" "$top/lost+found" 2>/dev/null || :
 	fi
 	sync -f "$top"
+	[ "$pass" = last ] || return 0 # A second mount for writing would look like that of a stranger.
 	umount "$top"
 	blockdev --flushbufs "$device"
 	mount -t "$type" -o ro "$device" "$top"
