@@ -39,10 +39,12 @@ type request struct {
 	also    []cell   // and what else
 	issued  uint64
 	there   bool // the other Primary has acknowledged it, and may have written over it since
-	again   bool // a killed daemon had it, too
-	at      time.Duration
-	then    func(err replica.Errno) // of reads of the final check, and of requests from outside
-	got     payload                 // of a read
+
+	received bool // protocol B: the peer has confirmed that it has this request without data in memory
+	again    bool // a killed daemon had it, too
+	at       time.Duration
+	then     func(err replica.Errno) // of reads of the final check, and of requests from outside
+	got      payload                 // of a read
 }
 
 func (r *request) end() uint64 { return r.sector + uint64(r.sectors) }

@@ -77,6 +77,7 @@ const (
 	noOwnChecksum   exception = "noOwnChecksum"
 	failedAgain     exception = "failedAgain"
 
+	droppedWrite       exception = "droppedWrite"
 	restoredWrite      exception = "restoredWrite"
 	unseenWrite        exception = "unseenWrite"
 	kernelMayBeWriting exception = "kernelMayBeWriting"

@@ -165,7 +165,20 @@ func (v *volume) has(i int, r *request) bool {
 			}
 		}
 	}
-	return v.wrote(i, r)
+	return r.received && v.w.nodes[i].core != nil || v.wrote(i, r)
+}
+
+// noteReceived records that n confirms a request without data under protocol B. No buffer shows that n has it.
+func (n *node) noteReceived(s replica.Send) {
+	ack, ok := s.Body.(wire.BlockAck)
+	if !ok || s.Cmd != wire.CmdRecvAck || n.peer().app == nil {
+		return
+	}
+	for _, r := range n.peer().app.open {
+		if r.w != nil && r.buf == 0 && r.vol == s.Vol && r.sector == ack.Sector && r.sectors*512 == ack.Size {
+			r.received = true
+		}
+	}
 }
 
 // wrote tells whether a disk has a write in all its sectors.
@@ -482,6 +495,7 @@ func (v *volume) checkContent(i int, why string, a *app) {
 				continue
 			}
 			if w.except(asyncTakeover, w.p.net.Protocol != 'C' && a == nil && (w.tenureNode != n || v.orphan)) {
+				l.mayRead(slot*perBlock+k, cur[k]) // for a disk that fails in the promotion, and is attached again
 				weak = true
 				continue
 			}

@@ -30,7 +30,8 @@ func (d *disk) checkRepair(slot int, after block, next *damage) {
 	}
 	for i, cs := range br.at(slot) {
 		if sector := b*perBlock + uint64(i); has(cs, s.cur[i]) && !has(cs, after[i]) && !d.v.underWay(br, sector, after[i]) {
-			if w.except(unseenWrite, d.v.undoesUnseen(sector, s.cur[i], after[i])) || w.except(restoredWrite, d.restores(sector, s.cur[i], after[i])) {
+			if w.except(unseenWrite, d.v.undoesUnseen(sector, s.cur[i], after[i])) || w.except(restoredWrite, d.restores(sector, s.cur[i], after[i])) ||
+				w.except(droppedWrite, next.at(i) == flaw{corrupt, s.cur[i]}) {
 				br.at(slot)[i] = known(cs, after[i], 0)
 				d.v.mayReadAgain(br, sector, after[i])
 				continue

@@ -243,6 +243,7 @@ func (n *node) carryOut(a replica.Action) {
 			return
 		}
 		n.numbers(a)
+		n.noteReceived(a)
 		n.answers(a)
 		n.end.send(a)
 	case replica.Disk:

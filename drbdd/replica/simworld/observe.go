@@ -75,6 +75,7 @@ func (n *node) observe() {
 			v.lostPeer[n.i] = w.order
 		}
 		n.vols[v.nr].disk.checkKept(old, now)
+		v.noteForced(n, old, now)
 		v.followSync(n, old, now)
 		v.followSource(n, old, now)
 		if now.conn == wire.VerifyS && old.conn != wire.VerifyS {
@@ -90,6 +91,14 @@ func (n *node) observe() {
 		v.pairing()
 		n.corner(v.nr, old, now)
 		n.strikes(v.nr, old, now)
+	}
+}
+
+// noteForced records that primary --force has made an Inconsistent disk UpToDate, which already has a history of its own.
+func (v *volume) noteForced(n *node, old, now seen) {
+	br := v.lin[n.i].br
+	if n.forcing > 0 && old.disk == wire.Inconsistent && now.disk == wire.UpToDate && old.conn < wire.Connected && br != nil && br != v.lin[1-n.i].br {
+		br.forced = true
 	}
 }
 
