@@ -455,8 +455,10 @@ bench-drill:
 	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_RUNS=$(RUNS) $(GOTEST) -timeout 1h -v -run '^TestDrillCost$$' ./tests/availability
 
 # bench-verbs: the time, the processes and the outage of the verbs of hb. COMMIT=571af659 adds the figures of that commit.
+# It prints the medians of RUNS runs. PARTS=services or PARTS=data runs one half.
+PARTS = services,data
 bench-verbs:
-	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_VERBS=yes AVAILABILITY_COMMIT=$(COMMIT) $(GOTEST) -timeout 2h -v -run '^TestVerbCost$$' ./tests/availability
+	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_VERBS=$(PARTS) AVAILABILITY_RUNS=$(RUNS) AVAILABILITY_COMMIT=$(COMMIT) $(GOTEST) -timeout 6h -v -run '^TestVerbCost$$' ./tests/availability
 
 # overload: no false failover during MINUTES of CPU, memory and disk overload with packet loss.
 overload:

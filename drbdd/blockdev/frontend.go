@@ -64,7 +64,7 @@ func (e *FixedSizeError) Error() string {
 	return fmt.Sprintf("this kernel cannot resize %s while the node is Primary (that needs Linux 6.16): the size stays at %d bytes until you run drbdadm secondary and drbdadm primary", e.Device, e.Size)
 }
 
-// The FUSE front end asks the kernel for at most QueueDepth requests of QueueRequest bytes. A commit waits behind all of them
+// A front end asks the kernel for at most QueueDepth requests of QueueRequest bytes. A commit waits behind all of them
 // twice, for its write and for its flush, and their 4 MiB occupy a link of 100 Mbit/s for 0.35 s.
 const (
 	QueueDepth   = 32

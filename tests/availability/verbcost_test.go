@@ -2,8 +2,10 @@ package availability
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"text/tabwriter"
@@ -11,64 +13,6 @@ import (
 
 	"example.org/classicha.git/tests/internal/machines"
 )
-
-// verbRow is a line of make bench-verbs. Its scripts run on serv-a, and only the second one is measured.
-type verbRow struct {
-	name, prepare, script string
-	unit                  string // The outage is that of this unit on serv-a. Without it, it is that of PostgreSQL's client.
-}
-
-const (
-	backHome = "hb move -y postgresql serv-a; hb status --wait"
-	allIdle  = "hb status --wait --timeout=600"
-)
-
-// adding returns the rows of a service with that many files. The service has a check, so that the status is OK.
-func adding(name, disk, ip string, port, files int) []verbRow {
-	unit := fmt.Sprintf(`printf '[Service]\nExecStart=/usr/bin/python3 -m http.server -d /run %d\nStateDirectory=%s\n' >/etc/systemd/system/%[2]s.service; systemctl daemon-reload`, port, name)
-	size := fmt.Sprintf(", %d files", files)
-	return []verbRow{
-		{name: "add" + size, unit: name,
-			prepare: fmt.Sprintf("%s\nssh serv-b sh <<'END'\n%[1]s\nEND\nsystemctl start %s; cd /var/lib/%[2]s; %s; sync; sleep 3", unit, name, makeFiles(files)),
-			script:  fmt.Sprintf("hb add -y %s --disk=%s:/var/lib/%[1]s --vip=%[3]s/24", name, disk, ip)},
-		{name: "stop" + size, script: "hb stop -y " + name},
-		{name: "start" + size, script: "hb start -y " + name},
-		{name: "drill" + size, prepare: allIdle, script: "ssh serv-b hb drill -y " + name},
-		{name: "remove" + size, prepare: allIdle, script: "hb remove -y " + name, unit: name},
-	}
-}
-
-// makeFiles fills the working directory with small files, a hundred in each directory.
-func makeFiles(n int) string {
-	return fmt.Sprintf("for d in $(seq %d); do mkdir $d; for f in $(seq 100); do echo $d $f >$d/$f; done; done", n/100)
-}
-
-func verbRows() []verbRow {
-	const limit = "tc qdisc replace dev eth1 root tbf rate 100mbit burst 256k latency 20ms"
-	applying := func(files int) verbRow {
-		return verbRow{name: fmt.Sprintf("apply, %d files", files), script: "hb apply -y",
-			prepare: fmt.Sprintf("mkdir -p /srv/%d; cd /srv/%[1]d; %s; echo same /srv/%[1]d >>/etc/ha.d/haext.cf", files, makeFiles(files))}
-	}
-	return slices.Concat([]verbRow{
-		{name: "witness", script: "hb witness -y " + witnessAddress},
-		{name: "status", prepare: allIdle, script: "hb status"},
-		{name: "check", script: "hb check --peer=all"},
-		{name: "timeline", script: "hb timeline"},
-		{name: "report", script: "hb report /tmp/report.tgz"},
-		{name: "tune", script: "hb tune -y"},
-		{name: "maint", script: "hb maint on; hb maint off"},
-		{name: "restart", prepare: allIdle, script: "hb restart -y postgresql"},
-		{name: "move", prepare: allIdle, script: "hb move -y postgresql"},
-		{name: "rolling", prepare: backHome, script: "hb rolling -y true"},
-		{name: "rekey", prepare: backHome, script: "hb rekey -y"},
-		{name: "move, 300 MiB dirty at 100 Mbit/s", script: "hb move -y postgresql",
-			prepare: allIdle + "; " + limit + "; dd if=/dev/zero of=/var/lib/postgresql/burst bs=1M count=300"},
-		{name: "apply, one line", script: "hb apply -y", prepare: "tc qdisc del dev eth1 root; hb status --wait; " + backHome +
-			"; rm /var/lib/postgresql/burst; echo metrics 127.0.0.1:9664 >>/etc/ha.d/haext.cf"},
-		{name: "undo", script: "hb undo -y"},
-		applying(400), applying(4400),
-	}, adding("small", "/dev/sdc", "192.0.2.21", 8081, 100), adding("large", "/dev/sdd", "192.0.2.22", 8082, 50000))
-}
 
 // verbCost counts the CPU time and the processes of both nodes, so it includes their daemons.
 type verbCost struct {
@@ -82,37 +26,78 @@ func TestVerbCost(t *testing.T) {
 		t.Skip("make bench-verbs runs it")
 	}
 	machines.Require(t)
+	runs, err := strconv.Atoi(option("RUNS"))
+	must(t, err)
 	commits := slices.Compact([]string{"", option("COMMIT")})
-	lines, names := map[string]string{}, []string{"init"}
-	for _, row := range verbRows() {
-		names = append(names, row.name)
-	}
-	for _, commit := range commits {
-		t.Run("commit="+commit, func(t *testing.T) {
-			options := machines.SiteOptions{DiskSize: 768 << 20, Witness: true, SpareDisks: true, SpareSize: 1 << 30}
-			c := &cluster{t: t, Site: machines.NewSite(t, newImage(t, machines.BuildPackages(t, commit)), options)}
-			c.shareKeys()
-			c.run("serv-a", createDatabase)
-			rows := append([]verbRow{{name: "init", script: setup("F").initCommand(), unit: "postgresql@*"}}, verbRows()...)
-			for _, row := range rows {
-				cost := c.costOf(row)
-				lines[row.name] += fmt.Sprintf("\t%.1f\t%.1f\t%d\t%.1f\t", cost.wall.Seconds(), cost.cpu.Seconds(), cost.processes, cost.outage.Seconds())
-				if c.client == nil {
-					c.client = startClient(t, setup("F").serviceAddress(), dialer{c.Network, connectTimeout, answerTimeout}, commitInterval)
-				}
+	for part := range strings.SplitSeq(option("VERBS"), ",") {
+		if verbParts[part] == nil {
+			t.Fatalf("PARTS has %q; the parts are %v", part, slices.Sorted(maps.Keys(verbParts)))
+		}
+		rows := append([]verbRow{
+			{name: "init", script: setup("F").initCommand(), unit: "postgresql@*"},
+			{name: "witness", script: "hb witness -y " + witnessAddress},
+		}, verbParts[part]...)
+		lines := make([]string, len(rows))
+		for _, commit := range commits {
+			image, costs := newImage(t, machines.BuildPackages(t, commit)), make([][]verbCost, len(rows))
+			for range runs {
+				t.Run(part+",commit="+commit, func(t *testing.T) { measureVerbs(t, image, rows, costs) })
 			}
-		})
+			for i := range rows {
+				lines[i] += medianCost(costs[i])
+			}
+		}
+		w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
+		_, _ = fmt.Fprintf(w, "this tree, then %s%s\n", option("COMMIT"), strings.Repeat("\twall s\tCPU s\tprocesses\toutage s\t", len(commits)))
+		for i, row := range rows {
+			_, _ = fmt.Fprintln(w, row.name+lines[i])
+		}
+		must(t, w.Flush())
 	}
-	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	_, _ = fmt.Fprintf(w, "this tree, then %s%s\n", option("COMMIT"), strings.Repeat("\twall s\tCPU s\tprocesses\toutage s\t", len(commits)))
-	for _, name := range names {
-		_, _ = fmt.Fprintln(w, name+lines[name])
+}
+
+// measureVerbs builds a cluster, and appends the cost of each row to its list.
+func measureVerbs(t *testing.T, image *machines.System, rows []verbRow, costs [][]verbCost) {
+	options := machines.SiteOptions{DiskSize: 768 << 20, Witness: true, SpareDisks: true, SpareSize: 2 << 30, VarSize: 4 << 30}
+	c := &cluster{t: t, Site: machines.NewSite(t, image, options)}
+	c.shareKeys()
+	c.run("serv-a", createDatabase)
+	for i, row := range rows {
+		costs[i] = append(costs[i], c.costOf(row))
+		t.Log(row.name, medianCost(costs[i][len(costs[i])-1:]))
+		if c.client == nil {
+			c.client = startClient(t, setup("F").serviceAddress(), dialer{c.Network, connectTimeout, answerTimeout}, commitInterval)
+		}
 	}
-	must(t, w.Flush())
+}
+
+// medianCost returns the cells of a row. They are empty if a verb has failed before it in each run.
+func medianCost(runs []verbCost) string {
+	if len(runs) == 0 {
+		return "\t\t\t\t\t"
+	}
+	median := func(of func(verbCost) float64) float64 {
+		var values []float64
+		for _, run := range runs {
+			values = append(values, of(run))
+		}
+		slices.Sort(values)
+		return values[len(values)/2]
+	}
+	return fmt.Sprintf("\t%.1f\t%.1f\t%.0f\t%.1f\t", median(func(c verbCost) float64 { return c.wall.Seconds() }),
+		median(func(c verbCost) float64 { return c.cpu.Seconds() }), median(func(c verbCost) float64 { return float64(c.processes) }),
+		median(func(c verbCost) float64 { return c.outage.Seconds() }))
 }
 
 func (c *cluster) costOf(row verbRow) verbCost {
 	c.run("serv-a", row.prepare)
+	if row.event != "" {
+		must(c.t, c.Event(row.event))
+		for _, m := range c.Nodes() {
+			m.AwaitBoot(c.t)
+		}
+		c.shareKeys()
+	}
 	before, start := c.usage(), time.Now()
 	c.run("serv-a", row.script)
 	wall, after := time.Since(start), c.usage()

@@ -220,10 +220,10 @@ func TestMounted(t *testing.T) {
 	}
 }
 
-// TestDepth: 64 large requests at a time.
+// TestDepth fills the queue with large requests.
 func TestDepth(t *testing.T) {
 	needDevices(t)
-	const size, readers = 256 << 10, 64
+	const size, readers = maxIO, depth
 	m := blocktest.NewMem(readers * size)
 	defer m.Close()
 	d := attachReal(t, m, options(t))

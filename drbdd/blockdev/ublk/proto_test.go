@@ -34,7 +34,7 @@ func TestCommands(t *testing.T) {
 }
 
 func TestParams(t *testing.T) {
-	b := putParams(blockdev.Info{Size: 1 << 30, BlockSize: 512, ReadOnly: true}, maxIO)
+	b := putParams(blockdev.Info{Size: 1 << 30, BlockSize: 512, ReadOnly: true}, 256<<10)
 	if len(b) != paramsSize || ne.Uint32(b[8:]) != attrReadOnly|attrCache|attrFUA || string(b[12:16]) != "\x09\x0c\x0c\x0c" ||
 		ne.Uint32(b[16:]) != 512 || ne.Uint64(b[24:]) != 1<<21 || ne.Uint32(b[44:]) != 512 || ne.Uint16(b[56:]) != 1 {
 		t.Errorf("% x", b)

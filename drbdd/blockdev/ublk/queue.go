@@ -16,10 +16,10 @@ import (
 )
 
 // depth is how many requests the kernel has under way, maxIO the largest of them. Each tag has a buffer of that size, which
-// the kernel fills before a write comes, so that is memory: 32 MiB.
+// the kernel fills before a write comes, so that is memory: 4 MiB.
 const (
-	depth = 128
-	maxIO = 256 << 10
+	depth = blockdev.QueueDepth
+	maxIO = blockdev.QueueRequest
 )
 
 // queue serves the requests of one device.
@@ -276,6 +276,6 @@ func (q *queue) ended(limit time.Duration) error {
 	case <-q.over:
 		return nil
 	case <-time.After(limit):
-		return fmt.Errorf("the kernel has not released %d requests", depth)
+		return fmt.Errorf("the kernel has not released %d requests", len(q.tags))
 	}
 }

@@ -49,6 +49,7 @@ type SiteOptions struct {
 	// SpareDisks adds the empty disks /dev/sdc and /dev/sdd to each node. They have no write cache and no faults.
 	SpareDisks bool
 	SpareSize  int64 // The default is DiskSize.
+	VarSize    int64 // The default is 1 GiB.
 	// These set the same fields in the Spec of each node.
 	FallibleVar bool
 	Manager     NetworkManager
@@ -68,6 +69,7 @@ func NewSite(t testing.TB, image *System, options SiteOptions) *Site {
 		{Name: "client", Addresses: map[Segment]string{ClientNet: "192.0.2.100", ManagementNet: "203.0.113.100"}, Target: "basic.target"},
 	}
 	specs[0].FallibleVar, specs[1].FallibleVar = options.FallibleVar, options.FallibleVar
+	specs[0].VarSize, specs[1].VarSize = options.VarSize, options.VarSize
 	specs[0].Manager, specs[1].Manager = options.Manager, options.Manager
 	if options.Witness {
 		specs = append(specs, Spec{Name: "witness", Addresses: map[Segment]string{ClientNet: "192.0.2.101", ManagementNet: "203.0.113.101"}})
@@ -105,7 +107,7 @@ func NewSite(t testing.TB, image *System, options SiteOptions) *Site {
 func (s *Site) install(image *System, specs []Spec) {
 	s.t.Helper()
 	for _, spec := range specs {
-		spec.Image, spec.Gateway, spec.VarSize, spec.Volatile = image, siteGateway, 1<<30, true
+		spec.Image, spec.Gateway, spec.VarSize, spec.Volatile = image, siteGateway, cmp.Or(spec.VarSize, 1<<30), true
 		for _, other := range specs {
 			if other.Name != spec.Name { // As on Debian, a machine's own name is 127.0.1.1.
 				spec.Hosts = append(spec.Hosts, other.Addresses[ClientNet]+" "+other.Name)
