@@ -1,9 +1,11 @@
 package rt
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"runtime"
@@ -23,13 +25,21 @@ type report struct {
 	Children []string // policy of each child, "0" is normal
 	OOM      []string // out-of-memory score of each child
 	After    map[string]int
-	Env      string // what a child sees of our mark
+	Quick    map[string]int // the threads of a child that has started them before its parent could reset it
+	Env      string         // what a child sees of our mark
 	Locked   []string
 	RSS      int64
 	Args     []string
 }
 
 func TestMain(m *testing.M) {
+	if os.Getenv("RT_TEST_CHILD") == "quick" {
+		fmt.Println()
+		_, _ = io.ReadAll(os.Stdin)
+		threads, _ := Threads()
+		_ = json.NewEncoder(os.Stdout).Encode(threads)
+		return
+	}
 	if os.Getenv("RT_TEST_CHILD") != "" {
 		child()
 		return
@@ -80,9 +90,27 @@ func child() {
 	}
 	wg.Wait()
 	r.After, _ = Threads()
+	r.Quick = quickChild()
 	runtime.GC()
 	r.RSS = Resident()
 	json.NewEncoder(os.Stdout).Encode(r)
+}
+
+// quickChild resets a Go program only when its runtime has started.
+func quickChild() (threads map[string]int) {
+	cmd := exec.CommandContext(context.Background(), "/proc/self/exe")
+	cmd.Env = []string{"RT_TEST_CHILD=quick"}
+	in, _ := cmd.StdinPipe()
+	out, _ := cmd.StdoutPipe()
+	if cmd.Start() != nil {
+		return nil
+	}
+	_, _ = out.Read(make([]byte, 1))
+	toNormal(cmd.Process.Pid)
+	_ = in.Close()
+	_ = json.NewDecoder(out).Decode(&threads)
+	_ = cmd.Wait()
+	return threads
 }
 
 func TestRealtimeLockedAndChildrenNormal(t *testing.T) {
@@ -123,6 +151,9 @@ func TestRealtimeLockedAndChildrenNormal(t *testing.T) {
 		if len(th) != 1 || th["RR"] == 0 {
 			t.Errorf("threads: %v, want all RR", th)
 		}
+	}
+	if len(r.Quick) != 1 || r.Quick["OTHER"] < 2 {
+		t.Errorf("a quick child has the threads %v, want only normal ones", r.Quick)
 	}
 	for _, o := range r.OOM {
 		if o != "0" {

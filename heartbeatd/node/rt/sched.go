@@ -126,16 +126,31 @@ func (s Starter) Start(cmd *exec.Cmd) error {
 	return nil
 }
 
-// toNormal gives a process and its children the normal class.
+// toNormal gives all threads of a process and of its descendants the normal class. A Go program that kept one real-time
+// thread would spin in its garbage collector, and take a CPU from every other process for a second. A thread inherits the
+// class, so the search is repeated until it finds none.
 func toNormal(pid int) {
-	normal := &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL}
-	_ = unix.SchedSetAttr(pid, normal, 0) // it may have ended already
-	children, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", pid, pid))
-	for _, c := range strings.Fields(string(children)) {
-		if n, err := strconv.Atoi(c); err == nil {
-			_ = unix.SchedSetAttr(n, normal, 0)
+	for range 10 {
+		if !resetThreads(strconv.Itoa(pid)) {
+			return
 		}
 	}
+}
+
+// resetThreads reports whether it has changed a thread. Any of them may have ended already.
+func resetThreads(pid string) (changed bool) {
+	threads, _ := os.ReadDir("/proc/" + pid + "/task")
+	for _, thread := range threads {
+		tid, _ := strconv.Atoi(thread.Name())
+		if a, err := unix.SchedGetAttr(tid, 0); err == nil && (a.Policy == unix.SCHED_RR || a.Policy == unix.SCHED_FIFO) {
+			changed = unix.SchedSetAttr(tid, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL}, 0) == nil || changed
+		}
+		children, _ := os.ReadFile("/proc/" + pid + "/task/" + thread.Name() + "/children")
+		for child := range strings.FieldsSeq(string(children)) {
+			changed = resetThreads(child) || changed
+		}
+	}
+	return changed
 }
 
 // Threads counts the threads of this process by policy name, for the start's
