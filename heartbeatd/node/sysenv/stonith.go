@@ -2,14 +2,18 @@ package sysenv
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/node/rt"
+	"example.org/classicha.git/internal/durable"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -32,9 +36,28 @@ func stonithNames(typ string) []string {
 	return nil
 }
 
-// fenceAbility asks an agent for its metadata. One that does not answer has no abilities.
+// metadataDir exists as soon as a verb has changed this node. Only root can enter it.
+var metadataDir = "/run/hb"
+
+// fenceAbility asks an agent for its metadata. One that does not answer has no abilities. A verb reads the configuration
+// in dozens of processes, and each answer costs the start of Python, so it is saved until the agent's file changes.
 func fenceAbility(name string) fence.Ability {
-	out, _ := ask(systemDirs, name, "action=metadata\n")
+	saved := filepath.Join(metadataDir, "metadata")
+	for _, dir := range systemDirs {
+		var st unix.Stat_t
+		if unix.Stat(filepath.Join(dir, name), &st) == nil {
+			saved += fmt.Sprintf("-%d.%d.%d", st.Dev, st.Ino, st.Ctim.Nano())
+		}
+	}
+	if text, err := os.ReadFile(saved); err == nil { //nolint:gosec // The name has only numbers.
+		return fence.Metadata(string(text))
+	}
+	out, err := ask(systemDirs, name, "action=metadata\n")
+	if err == nil {
+		if tmp, err := os.CreateTemp(metadataDir, ".metadata"); err == nil {
+			_ = durable.Replace(saved, tmp, []byte(out)) // Otherwise the next process asks again.
+		}
+	}
 	return fence.Metadata(out)
 }
 
