@@ -260,8 +260,9 @@ var tarTypes = map[manifest.Kind]byte{manifest.File: tar.TypeReg, manifest.Dir: 
 func pack(contents []host.Content, paths []string) string {
 	var b bytes.Buffer
 	out := tar.NewWriter(&b)
+	paths = slices.Sorted(slices.Values(paths))
 	for _, f := range contents {
-		if !slices.Contains(paths, f.Path) {
+		if _, wanted := slices.BinarySearch(paths, f.Path); !wanted {
 			continue
 		}
 		h := &tar.Header{Name: f.Path, Typeflag: tarTypes[f.Kind], Mode: int64(f.Mode), Uname: f.User, Gname: f.Group, PAXRecords: map[string]string{}}
