@@ -121,14 +121,18 @@ func (c *cluster) usage() (sum verbCost) {
 	return sum
 }
 
-// downtime is the time from the first stop of a unit on serv-a to its last start.
+// downtime is the time from the first stop of a unit on serv-a to the beginning of its last start. A simple
+// service logs only the end of that start, which follows at once.
 func (c *cluster) downtime(unit string, since time.Time) time.Duration {
 	var stopped, started float64
+	start := ": Started "
 	for line := range strings.Lines(c.Machine("serv-a").Journal("-o", "short-unix", "-u", unit, fmt.Sprint("--since=@", since.Unix()))) {
 		var at float64
 		if _, _ = fmt.Sscan(line, &at); strings.Contains(line, ": Stopping ") && stopped == 0 {
 			stopped = at
-		} else if strings.Contains(line, ": Started ") {
+		} else if strings.Contains(line, ": Starting ") {
+			started, start = at, ": Starting "
+		} else if strings.Contains(line, start) {
 			started = at
 		}
 	}

@@ -29,7 +29,7 @@ func adding(name, disk, ip string, port, files int) []verbRow {
 	size := fmt.Sprintf(", %d files", files)
 	return []verbRow{
 		{name: "add" + size, unit: name,
-			prepare: fmt.Sprintf("%s\nssh serv-b sh <<'END'\n%[1]s\nEND\nsystemctl start %s; cd /var/lib/%[2]s; %s; sync; sleep 3", unit, name, makeFiles(files)),
+			prepare: fmt.Sprintf("%s\nssh serv-b sh <<'END'\n%[1]s\nEND\nsystemctl start %s; sleep 1; cd /var/lib/%[2]s; %s; sync; sleep 3", unit, name, makeFiles(files)),
 			script:  fmt.Sprintf("hb add -y %s --disk=%s:/var/lib/%[1]s --vip=%[3]s/24", name, disk, ip)},
 		{name: "stop" + size, script: "hb stop -y " + name},
 		{name: "start" + size, script: "hb start -y " + name},

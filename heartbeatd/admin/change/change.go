@@ -67,22 +67,30 @@ type Change struct {
 // refuses if the operator has made edits that are not applied. The result includes drbdd.cf; each node keeps the settings
 // of that file in which it differs from the local node. To leave a node out, add it to the session's Without.
 func Current(ctx context.Context, s *run.Session) (files.Set, error) {
-	return CurrentUnless(ctx, s, func(_, _ files.Set) bool { return false })
+	return CurrentUnless(ctx, s, never)
 }
 
 // CurrentUnless is Current, but takes an interrupted change back if the verb would only reverse it.
 func CurrentUnless(ctx context.Context, s *run.Session, reverses func(old, next files.Set) bool) (files.Set, error) {
+	_, m, err := finished(ctx, s, reverses)
+	return m.next[s.Local], err
+}
+
+func never(_, _ files.Set) bool { return false }
+
+// finished is settled after an interrupted change has been finished or taken back.
+func finished(ctx context.Context, s *run.Session, reverses func(old, next files.Set) bool) (*survey, merged, error) {
 	v, m, err := settled(ctx, s)
 	if err == nil && v.history.last().unfinished() {
 		if r := v.history.last(); r.Phase == pending && r.Undoes == "" && r.Options.Inverse == "" && reverses(r.old[s.Local], r.next[s.Local]) {
 			r.Phase = restoring
 		}
 		if err := resume(ctx, s, v); err != nil {
-			return nil, err
+			return nil, merged{}, err
 		}
-		_, m, err = settled(ctx, s)
+		return settled(ctx, s)
 	}
-	return m.next[s.Local], err
+	return v, m, err
 }
 
 // settled fails if there are edits that the operator has not applied. An edit of comments is carried along.
@@ -125,6 +133,10 @@ func Prepare(ctx context.Context, s *run.Session, set files.Set, o Options) (*Ch
 	if err != nil {
 		return nil, err
 	}
+	return prepare(ctx, s, v, m, set, o)
+}
+
+func prepare(ctx context.Context, s *run.Session, v *survey, m merged, set files.Set, o Options) (*Change, error) {
 	current := maps.Clone(m.next[s.Local])
 	for _, name := range changedNames(current, set) {
 		if _, has := set[name]; name == drbddCF && !has {
@@ -153,8 +165,30 @@ func Apply(ctx context.Context, s *run.Session, files files.Set, o Options) erro
 	if err != nil {
 		return err
 	}
+	return c.perform(ctx)
+}
+
+// Edit is Current, edit and Apply. It examines the nodes only once, so it suits a step during an outage.
+func Edit(ctx context.Context, s *run.Session, edit func(current files.Set) (files.Set, error), o Options) error {
+	v, m, err := finished(ctx, s, never)
+	if err != nil {
+		return err
+	}
+	next, err := edit(maps.Clone(m.next[s.Local]))
+	if err != nil {
+		return err
+	}
+	o.withinPlan = true
+	c, err := prepare(ctx, s, v, m, next, o)
+	if err != nil {
+		return err
+	}
+	return c.perform(ctx)
+}
+
+func (c *Change) perform(ctx context.Context) error {
 	for _, step := range c.Steps() {
-		s.Printf("    - %s", step.Text)
+		c.s.Printf("    - %s", step.Text)
 		if err := step.Run(ctx); err != nil {
 			return err
 		}

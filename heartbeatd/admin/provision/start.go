@@ -82,19 +82,27 @@ const (
 	statusTimeout    = 3 * time.Minute
 )
 
+const heartbeat = "heartbeat.service"
+
 // start starts heartbeat on all nodes. Nodes that receive no heartbeats from each other would each start the service
-// or fence the other, so a first start is taken back in that case.
+// or fence the other, so a first start is taken back in that case, and if it fails on one node.
 func (c *Cluster) start(ctx context.Context, s *storage.State) error {
-	const heartbeat = "heartbeat.service"
+	units := []string{heartbeat}
 	if c.Job.Disk != "" {
-		if err := c.systemctl(ctx, host.Enable, host.BeginStart, "drbdd.service", "drbd.service"); err != nil {
-			return err
-		}
+		units = []string{"drbdd.service", "drbd.service", heartbeat}
 	}
+	if err := c.systemctl(ctx, host.Enable, host.BeginStart, units...); err != nil { // The nodes start at the same time.
+		return err
+	}
+	err := c.awaitStart(ctx)
+	if err == nil || ctx.Err() != nil || slices.ContainsFunc(s.Facts, func(f storage.Facts) bool { return f.HeartbeatRunning }) {
+		return err
+	}
+	return errors.Join(err, c.systemctl(ctx, host.Disable, host.BeginStop, heartbeat))
+}
+
+func (c *Cluster) awaitStart(ctx context.Context) error {
 	for n, node := range c.Job.Nodes {
-		if err := c.on(n).Systemctl(ctx, host.Enable, heartbeat); err != nil {
-			return err
-		}
 		limited, cancel := context.WithTimeout(ctx, startTimeout)
 		err := c.on(n).Systemctl(limited, host.Start, heartbeat)
 		cancel()
@@ -102,11 +110,7 @@ func (c *Cluster) start(ctx context.Context, s *storage.State) error {
 			return fmt.Errorf("%w\n%s: heartbeat did not start; see journalctl -u drbd -u heartbeat", err, node.Name)
 		}
 	}
-	err := c.Session.Await(ctx, heartbeatTimeout, func() (string, error) { return c.missingHeartbeats(ctx), nil })
-	if err == nil || ctx.Err() != nil || slices.ContainsFunc(s.Facts, func(f storage.Facts) bool { return f.HeartbeatRunning }) {
-		return err
-	}
-	return errors.Join(err, c.systemctl(ctx, host.Disable, host.BeginStop, heartbeat))
+	return c.Session.Await(ctx, heartbeatTimeout, func() (string, error) { return c.missingHeartbeats(ctx), nil })
 }
 
 // systemctl does two things with the units on each node.

@@ -297,7 +297,9 @@ func (s *steps) stopServices(kind Kind) {
 	if len(running) > 0 {
 		text += " STOP " + strings.Join(running, "; ") + ". Clients have no service until the cluster has started it."
 	}
-	s.add(kind, s.all(), "%s", text)
+	nodes := s.all()
+	slices.Reverse(nodes) // The outage begins with the first node.
+	s.add(kind, nodes, "%s", text)
 }
 
 func (s *State) needsErase() bool {

@@ -114,31 +114,36 @@ func (a *adding) apply(ctx context.Context) error {
 	if err := a.nodes.HandOver(ctx); err != nil {
 		return err
 	}
-	if err := a.editFiles(ctx); err != nil {
-		return err
-	}
-	return change.Apply(ctx, a.Session, a.next, a.record.changeOptions())
+	return change.Edit(ctx, a.Session, func(current files.Set) (files.Set, error) { return a.withGroup(ctx, current) }, a.record.changeOptions())
 }
 
-// editFiles reads the files again, because the copy may have taken hours, in which the operator may have edited them.
-// It examines the nodes only if the files have changed since its last call, so that this precedes the outage.
+// editFiles does the slow part of withGroup before the outage.
 func (a *adding) editFiles(ctx context.Context) error {
 	current, err := change.Current(ctx, a.Session)
-	if err != nil || maps.Equal(current, a.current) {
-		return err
+	if err == nil {
+		_, err = a.withGroup(ctx, current)
+	}
+	return err
+}
+
+// withGroup takes the files anew, because the copy may have taken hours, in which the operator may have edited them.
+// It examines the nodes only if the files have changed since its last call.
+func (a *adding) withGroup(ctx context.Context, current files.Set) (files.Set, error) {
+	if maps.Equal(current, a.current) {
+		return a.next, nil
 	}
 	next, _, err := withAddition(current, a.Env(), a.texts)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if next, _, err = a.withGroupSettings(ctx, current, next); err != nil {
-		return err
+		return nil, err
 	}
 	if next, err = a.withProofs(next); err != nil {
-		return err
+		return nil, err
 	}
 	a.current, a.next = current, next
-	return nil
+	return next, nil
 }
 
 // recover follows a failure or Ctrl-C. It returns a sentence about the service.

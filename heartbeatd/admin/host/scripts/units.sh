@@ -3,14 +3,21 @@
 
 persistent=/etc/systemd/system runtime=/run/systemd/system dry_run=''
 
-# enable skips systemctl enable if it can, because that reloads systemd up to three times.
+# set_boot enable|disable UNIT...: without SYSTEMD_OFFLINE, a unit that also has an init script costs three reloads of systemd.
+set_boot() {
+	action=$1
+	shift
+	said=$(SYSTEMD_OFFLINE=1 systemctl -q "$action" -- "$@" 2>&1) || fail "$said"
+	reread
+}
+
 enable() {
-	[ "$(systemctl is-enabled -- "$@" 2>/dev/null | grep -cx enabled)" = $# ] || systemctl -q enable -- "$@"
+	[ "$(systemctl is-enabled -- "$@" 2>/dev/null | grep -cx enabled)" = $# ] || set_boot enable "$@"
 	sync -f /etc
 }
 
 disable() {
-	systemctl -q disable -- "$@"
+	set_boot disable "$@"
 	sync -f /etc
 }
 
