@@ -455,8 +455,8 @@ bench-drill:
 	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_RUNS=$(RUNS) $(GOTEST) -timeout 1h -v -run '^TestDrillCost$$' ./tests/availability
 
 # bench-verbs: the time, the processes and the outage of the verbs of hb. COMMIT=571af659 adds the figures of that commit.
-# It prints the medians of RUNS runs. PARTS=services or PARTS=data runs one half.
-PARTS = services,data
+# It prints the medians of RUNS runs. PARTS selects some of the parts.
+PARTS = everyday,changes,large,data
 bench-verbs:
 	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_VERBS=$(PARTS) AVAILABILITY_RUNS=$(RUNS) AVAILABILITY_COMMIT=$(COMMIT) $(GOTEST) -timeout 6h -v -run '^TestVerbCost$$' ./tests/availability
 
