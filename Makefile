@@ -26,7 +26,7 @@
 #   make soak-cluster     the daemons must not grow under constant administration [MINUTES=60]
 #   make interop-kernel   drbdd beside the kernel's DRBD, in virtual machines
 #   make bench            also bench-drbd, bench-drill, bench-kernel, bench-rivals, bench-scrub, bench-verbs
-# Targets that need root run in a cached Debian 13 system [DEBIAN=12]. docs/internals/testing.md describes all targets.
+# Targets that need root run in a cached Debian 13 system [DEBIAN=12]. The comments below and docs/internals/testing.md say more.
 
 PREFIX     = /usr
 SYSCONFDIR = /etc

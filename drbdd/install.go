@@ -47,10 +47,10 @@ func files(to install.Places) (l install.List) {
 	l.Dirs(to.Sysconf+"/drbd.d", "/var/lib/drbd")
 
 	l.Docs(doc, etc.Drbd, "drbd.conf", "drbdd.cf", "drbd.d/*") // samples
-	l.Docs(doc, docs.Drbd, "*.md", "examples/*.yml")
-	l.DocTrees(doc, docs.Drbd, docs.Trees...)
+	l.Docs(doc, docs.Manual, "*.md", "examples/*.yml")
+	l.DocTrees(doc, docs.Manual, docs.Trees...)
 	l.Retired(doc, docs.Removed...)
-	l.Man(to.Prefix+"/share/man", docs.Drbd, "58")
+	l.Man(to.Prefix+"/share/man", docs.Manual, "drbdd")
 	return l
 }
 
@@ -87,7 +87,7 @@ func next(old bool) string {
 	}
 	text := "Next:\n"
 	if _, err := os.Stat("/etc/drbd.conf"); err != nil {
-		text = "Next: write /etc/drbd.conf; samples and the guide compat/first-mirror.md are in /usr/share/doc/drbdd. Then run:\n"
+		text = "Next: write /etc/drbd.conf; samples and the guide compat/classic.md are in /usr/share/doc/drbdd. Then run:\n"
 	}
 	return text + "  drbdadm dump\n  " + reload + start + "\n"
 }

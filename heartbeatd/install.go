@@ -58,10 +58,10 @@ func files(to install.Places) (l install.List) {
 	l.Completion(to.Prefix+"/share", "heartbeatd", onPath...)
 
 	l.Docs(doc, etc.Heartbeat, "ha.d/samples/*")
-	l.Docs(doc, docs.Heartbeat, "*.md", "examples/*.yml")
-	l.DocTrees(doc, docs.Heartbeat, docs.Trees...)
+	l.Docs(doc, docs.Manual, "*.md", "examples/*.yml")
+	l.DocTrees(doc, docs.Manual, docs.Trees...)
 	l.Retired(doc, docs.Removed...)
-	l.Man(to.Prefix+"/share/man", docs.Heartbeat, "158")
+	l.Man(to.Prefix+"/share/man", docs.Manual, "heartbeatd")
 	return l
 }
 

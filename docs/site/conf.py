@@ -11,6 +11,7 @@ from sphinx.application import Sphinx
 project = html_title = "heartbeatd and drbdd"
 root_doc = "README"
 include_patterns = ["README.md", "docs/**.md"]
+exclude_patterns = ["docs/internals", "docs/specs"]  # The site is for operators.
 extensions = ["myst_parser", "sphinx_rtd_theme"]
 myst_heading_anchors = 4
 smartquotes = False  # It would turn --option into a dash.
@@ -28,11 +29,11 @@ html_copy_source = html_show_copyright = html_use_index = False
 PARTS = {
     "Migrate": r"docs/compat/",
     "Reference": r"docs/reference/",
-    "Develop": r"docs/(CONTRIBUTING|architecture|internals/|specs/)",
+    "Develop": r"docs/(CONTRIBUTING|architecture)",
     "Operate": r"docs/",
 }
-# These indexes have the other pages of their directories below them.
-FOLDED = ["docs/reference/man/README", "docs/specs/README"]
+# This index has the other pages of its directory below it.
+FOLDED = ["docs/reference/man/README"]
 
 
 def in_order(app: Sphinx, pages: list[str]) -> list[str]:
@@ -64,6 +65,11 @@ def add_navigation(app: Sphinx, name: str, source: list[str]) -> None:
             source[0] += toctree(own, f":caption: {part}\n")
 
 
+def name_excluded_pages(app: Sphinx, name: str, source: list[str]) -> None:
+    """Replace a link to a page that the site leaves out by that page's path in the sources."""
+    source[0] = re.sub(r"\[([^]]*)\]\((?:\.\./)*((?:internals|specs)/[^)#]*)[^)]*\)", r"\1 (`docs/\2`)", source[0])
+
+
 def add_index(app: Sphinx, error: Exception | None) -> None:
     if error is None:
         shutil.copyfile(Path(app.outdir, root_doc + ".html"), Path(app.outdir, "index.html"))
@@ -73,4 +79,5 @@ def setup(app: Sphinx) -> None:
     for language in ["prints", "states", "log"]:
         app.add_lexer(language, TextLexer)
     app.connect("source-read", add_navigation)
+    app.connect("source-read", name_excluded_pages)
     app.connect("build-finished", add_index)

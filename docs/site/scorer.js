@@ -7,7 +7,7 @@ var Scorer = {
   // A guide or the runbook comes before all other pages. Within a part, a title that has the words comes first, and then
   // the runbook, because a long query is usually a symptom.
   score([page, title, , , score]) {
-    const parts = [/^docs\/(internals|specs)\//, /^docs\/compat\//, /^docs\/(?!how-to\/|recovery\/runbook)|^README/, /./];
+    const parts = [/^docs\/(CONTRIBUTING|architecture)/, /^docs\/compat\//, /^docs\/(?!how-to\/|recovery\/runbook)|^README/, /./];
     const words = new URLSearchParams(location.search).get("q").toLowerCase().split(/\s+/).filter(Boolean);
     const inTitle = words.filter((word) => title.toLowerCase().includes(word)).length / words.length;
     return 1000 * parts.findIndex((part) => part.test(page)) + 200 * inTitle + (words.length > 2 && page.endsWith("/runbook") ? 60 : 0) + score;

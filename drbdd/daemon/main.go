@@ -182,7 +182,7 @@ func (s *Server) protect() {
 	}
 	if s.set.MLock {
 		warn("cannot lock memory", memlock.All())
-		memlock.Release(docs.Drbd)
+		memlock.Release(docs.Manual)
 	}
 	if err := flusher.Protect(); err != nil {
 		s.logf(replica.Warn, "drbd", "drbdd and its devices may hang forever when memory is low: %v", err)

@@ -22,7 +22,7 @@ import (
 	"example.org/classicha.git/tests/kit/testkit"
 )
 
-// oldDaemonEnv makes the test program act as heartbeatd 0.1.0, with this control socket, until its input ends.
+// oldDaemonEnv makes the test program act as another version of heartbeatd, with this control socket, until its input ends.
 const oldDaemonEnv = "TEST_OLD_DAEMON"
 
 func init() {

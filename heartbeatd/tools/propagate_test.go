@@ -182,7 +182,7 @@ FAIL  ha.cf:6:1    this host is named "serv-x" (nodeinfo), which is not one of t
 	propagate(t, etc, 1, "ha_propagate: nothing was copied, because heartbeat would not start with this node's files: /etc/ha.d/ha.cf:1:10: deadtime: \"x\" is not a valid time; write a number of seconds (2, 1.5) or a number followed by ms (500ms)\n", "-y")
 }
 
-// Only the verdict in the peer's JSON counts. The first hint is what 0.5.0 prints for a classic cluster with a fence device.
+// Only the verdict in the peer's JSON counts. The first hint is one for a classic cluster with a fence device.
 func TestPropagateIgnoresTheWordsOfFindings(t *testing.T) {
 	for _, c := range []struct {
 		finding string

@@ -11,6 +11,8 @@ import (
 	"io/fs"
 	"path"
 	"strings"
+
+	"example.org/classicha.git/internal/install/manpage"
 )
 
 // old says what becomes of something else that stands in the place of an item.
@@ -110,10 +112,23 @@ func (l *List) Retired(dir string, names ...string) {
 	}
 }
 
-// Man are the manual pages, each in the directory of its section.
-func (l *List) Man(dir string, from fs.FS, sections string) {
-	for _, s := range sections {
-		l.files(dir+"/man"+string(s), keepTheirs, from, []string{"man/*." + string(s)})
+// Man adds the manual pages of a program and their aliases, each in the directory of its section.
+func (l *List) Man(dir string, manual fs.FS, program string) {
+	pages, err := manpage.All(manual)
+	if err != nil {
+		panic(err)
+	}
+	for _, p := range pages {
+		if p.Program() != program {
+			continue
+		}
+		add := func(name, roff string) {
+			l.items = append(l.items, item{path: dir + "/man" + p.Section + "/" + name + "." + p.Section, mode: 0o644, data: roff, old: keepTheirs})
+		}
+		add(p.Name, p.Roff())
+		for _, alias := range p.Aliases() {
+			add(alias, p.Link())
+		}
 	}
 }
 

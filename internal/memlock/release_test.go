@@ -17,15 +17,15 @@ func TestReleasedManualLeavesMemory(t *testing.T) {
 		_, _ = fmt.Sscan(rest, &kiB)
 		return kiB
 	}
-	want, _ := docs.Drbd.ReadFile("man/drbd.conf.5")
+	want, _ := docs.Manual.ReadFile("reference/man/drbd.conf.5.md")
 	loadProgram()
 	before := resident()
-	Release(docs.Drbd)
+	Release(docs.Manual)
 	freed := before - resident()
 	if t.Logf("%d KiB were freed", freed); freed < 1024 {
 		t.Error("the manual is still in memory")
 	}
-	if got, err := docs.Drbd.ReadFile("man/drbd.conf.5"); err != nil || !bytes.Equal(got, want) {
+	if got, err := docs.Manual.ReadFile("reference/man/drbd.conf.5.md"); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("a page has changed: %v", err)
 	}
 }

@@ -99,7 +99,7 @@ func (r report) remedies() (list []advice) {
 			if strings.HasPrefix(step.Command, "hb ") && !neverAsks.MatchString(step.Command) {
 				step.Command += " -y"
 			}
-			// 0.2.0 names the node only in the text.
+			// The node may be named only in the text.
 			list = append(list, advice{Command: step.Command, Node: cmp.Or(step.Node, nodeName.FindString(step.Text), r.Node)})
 		}
 	}

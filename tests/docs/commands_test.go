@@ -7,7 +7,6 @@ import (
 	"go/token"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -56,47 +55,23 @@ func commandNames(t *testing.T) []string {
 // TestEveryCommandHasAPage: a page of its name, which has it in NAME and SYNOPSIS.
 func TestEveryCommandHasAPage(t *testing.T) {
 	for _, name := range commandNames(t) {
-		found, _ := filepath.Glob(filepath.Join(manDir, name+".[18]"))
-		if len(found) != 1 {
-			t.Errorf("%s has %d manual pages, want one", name, len(found))
-			continue
-		}
-		file := found[0]
-		if to := linkOf(t, file); to != "" {
-			file = filepath.Join(manDir, filepath.Base(to))
-		}
-		p := readPage(t, file)
+		p := pageOf(t, name)
 		for _, section := range []string{"NAME", "SYNOPSIS"} {
 			if section == "SYNOPSIS" && name == "heartbeat" { // another name, which stands in NAME
 				continue
 			}
-			if !strings.Contains(p.text[section], name) {
+			want := name
+			if section == "SYNOPSIS" && strings.HasPrefix(p.Name, "hb-") { // It shows the verb.
+				want = strings.Replace(name, "_", " ", 1)
+			}
+			if !strings.Contains(p.text[section], want) {
 				t.Errorf("%s: %s does not mention %s", p.file, section, name)
 			}
 		}
 	}
 }
 
-func mentions(p *manPage, word string) bool {
-	return slices.ContainsFunc(p.lines, func(l string) bool { return strings.Contains(l, word) })
-}
-
-// TestLinkedPages: a page of one .so line leads to one that exists.
-func TestLinkedPages(t *testing.T) {
-	files, _ := filepath.Glob(manDir + "/*.[1-9]")
-	for _, f := range files {
-		to := linkOf(t, f)
-		if to == "" {
-			continue
-		}
-		section := to[len(to)-1:]
-		if dir, base := filepath.Split(to); dir != "man"+section+"/" || !strings.HasSuffix(f, "."+section) {
-			t.Errorf("%s: .so %s is not below man%s/", f, to, section)
-		} else if _, err := os.Stat(filepath.Join(manDir, base)); err != nil {
-			t.Errorf("%s: %v", f, err)
-		}
-	}
-}
+func mentions(p *manPage, word string) bool { return strings.Contains(p.Markdown, word) }
 
 // ask runs a command with paths that lead nowhere, so that nothing can be started.
 func ask(t *testing.T, bin string, args ...string) string {
@@ -117,9 +92,10 @@ var option = regexp.MustCompile(`(?:^|, )(--?[A-Za-z0-9][a-z]*)([ =][A-Z]+)?`)
 func TestOptionsExist(t *testing.T) {
 	bin := testkit.Program(t, "heartbeatd")
 	commands := map[string][]string{ // page -> commands that share its options
-		"heartbeatd.8": {"heartbeat"}, "hb_mon.8": {"hb_mon"}, "hb_cleanup.8": {"hb_cleanup"}, "hb_maint.8": {"hb_maint"}, "hb_link.8": {"hb_link"}, "hb_ra.8": {"hb_ra"}, "hb_drill.8": {"hb_drill"}, "hb_convert.8": {"hb_convert"}, "hb_init.8": {"hb_init"}, "hb_timeline.8": {"hb_timeline"}, "hb_sim.8": {"hb_sim"}, "ha_propagate.8": {"ha_propagate"}, "hb_keygen.8": {"hb_keygen"}, "send_arp.8": {"send_arp", "send_ua", "findif", "hb_whohas", "hb_wake"},
+		"heartbeatd.8": {"heartbeat"}, "hb_mon.8": {"hb_mon"}, "hb_drill.8": {"hb_drill"}, "hb_convert.8": {"hb_convert"}, "hb_init.8": {"hb_init"}, "hb_timeline.8": {"hb_timeline"}, "hb_sim.8": {"hb_sim"}, "ha_propagate.8": {"ha_propagate"}, "hb_keygen.8": {"hb_keygen"}, "send_arp.8": {"send_arp", "send_ua", "findif", "hb_whohas", "hb_wake"},
 		"hb_check.8": {"hb_check"}, "hb_tools.8": {"hb_addnode", "hb_delnode", "hb_setweight", "hb_setsite"},
 	}
+	onlyOfTheVerb := map[string][]string{"hb_init.8": {"--disk"}, "hb_drill.8": {"--fence", "--active", "--watchdog"}}
 	for file, names := range commands {
 		documented := 0
 		for _, e := range page(t, file).entries {
@@ -128,6 +104,9 @@ func TestOptionsExist(t *testing.T) {
 			}
 			for _, m := range option.FindAllStringSubmatch(e.tag, -1) {
 				documented++
+				if slices.Contains(onlyOfTheVerb[file], m[1]) {
+					continue
+				}
 				for _, name := range names {
 					if len(names) > 1 && !strings.Contains(e.text, name+" ") && !strings.Contains(e.text, name+",") && !strings.Contains(e.text, name+":") {
 						continue // of another command of the page
@@ -191,7 +170,8 @@ func TestOptionsAreDocumented(t *testing.T) {
 		p := pageOf(t, name)
 		for _, r := range line(nil).Options {
 			for _, o := range spellings(r) {
-				if !slices.ContainsFunc(p.entries, func(e manEntry) bool { return hasOption(e.tag, o) }) {
+				shared := strings.HasPrefix(p.Name, "hb-") && slices.Contains([]string{"-h", "--help", "--socket"}, o) && mentions(page(t, "hb.8"), o)
+				if !shared && !slices.ContainsFunc(p.entries, func(e manEntry) bool { return hasOption(e.tag, o) }) {
 					t.Errorf("%s: %s has %s, which has no entry", p.file, name, o)
 				}
 			}
@@ -206,19 +186,6 @@ func TestOptionsAreDocumented(t *testing.T) {
 			}
 		}
 	}
-}
-
-// pageOf is the page of a command, which may be that of another one.
-func pageOf(t *testing.T, name string) *manPage {
-	t.Helper()
-	found, _ := filepath.Glob(filepath.Join(manDir, name+".[18]"))
-	if len(found) != 1 {
-		t.Fatalf("%s has %d manual pages, want one", name, len(found))
-	}
-	if to := linkOf(t, found[0]); to != "" {
-		return page(t, filepath.Base(to))
-	}
-	return readPage(t, found[0])
 }
 
 // spellings are the ways in which an option is written; none if it is not told of.

@@ -120,11 +120,7 @@ func TestEveryNameOfDrbddHasAPage(t *testing.T) {
 		} else if name != "drbdd" && !slices.Contains(linked, name) {
 			t.Errorf("make does not link %s", name)
 		}
-		file := filepath.Join(manDir, name+".8")
-		if to := linkOf(t, file); to != "" {
-			file = filepath.Join(manDir, filepath.Base(to))
-		}
-		if p := readPage(t, file); !strings.Contains(p.text["NAME"], name) {
+		if p := page(t, name+".8"); !strings.Contains(p.text["NAME"], name) {
 			t.Errorf("%s: NAME does not mention %s", p.file, name)
 		}
 	}
@@ -184,7 +180,7 @@ func TestOptionsOfDrbdConf(t *testing.T) {
 		if !strings.Contains(text, "Since "+o.Since+".") {
 			t.Errorf("%s: %q does not say that it is there since %s", o.Name, text, o.Since)
 		}
-		example := strings.ReplaceAll(e.example, `\(dq`, `"`)
+		example := e.example
 		if !strings.HasPrefix(example, o.Name) {
 			t.Errorf("%s: example %q", o.Name, example)
 			continue

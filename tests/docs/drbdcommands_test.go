@@ -135,7 +135,7 @@ func TestOptionsOfDrbdd(t *testing.T) {
 func TestOptionsOfTheirCommands(t *testing.T) {
 	text := ""
 	for _, name := range []string{"drbdsetup.8", "drbdadm.8"} {
-		text += strings.ReplaceAll(strings.Join(page(t, name).lines, "\n"), `\-`, "-")
+		text += page(t, name).Markdown
 	}
 	conf := tags(page(t, "drbd.conf.5"), "SECTION DISK", "SECTION NET", "SECTION OPTIONS")
 	for name, line := range map[string]func([]string) complete.Line{"drbdadm": drbdadm.Line, "drbdsetup": drbdsetup.Line} {

@@ -44,7 +44,7 @@ func connectWithSSH(t *testing.T, a, b *lab.Node) {
 	}})
 }
 
-// TestEverydayGuide does what docs/compat/operate.md says on a cluster as docs/compat/first-cluster.md makes it.
+// TestEverydayGuide follows testdata/classic/operate.md on a cluster as first-cluster.md beside it makes it.
 func TestEverydayGuide(t *testing.T) {
 	t.Parallel()
 	if why := pair.Missing(); why != "" {
@@ -78,7 +78,7 @@ func TestEverydayGuide(t *testing.T) {
 	well := manual.Block{Watch: true, Lines: []string{"hb_mon -1"}, Shown: []string{"OK: "}}
 	answers := manual.Block{Watch: true, Lines: []string{"curl -sf http://127.0.0.1/ && echo it answers"}, Shown: []string{"it answers"}}
 	renaming := false
-	for _, b := range blocks(t, "compat/operate.md") {
+	for _, b := range blocks(t, classicScenarios+"operate.md") {
 		switch b.After {
 		case "":
 		case "the service answers":

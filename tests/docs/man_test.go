@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -144,38 +143,45 @@ func TestPagesRender(t *testing.T) {
 		t.Skip("man is not installed (package man-db): the markup is not checked")
 	}
 	for _, p := range pages(t) {
-		cmd := exec.Command(man, "--warnings", "-E", "UTF-8", "-l", "-Tutf8", filepath.Join(manDir, p.file))
+		cmd := exec.Command(man, "--warnings", "-E", "UTF-8", "-l", "-Tutf8", "-")
+		cmd.Stdin = strings.NewReader(p.Roff())
 		cmd.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "MANWIDTH=80")
 		var out, complaints bytes.Buffer
 		cmd.Stdout, cmd.Stderr = &out, &complaints
 		if err := cmd.Run(); err != nil || complaints.Len() > 0 {
 			t.Errorf("%s: %v\n%s", p.file, err, complaints.String())
 		}
-		if out.Len() < 1000 {
-			t.Errorf("%s: man prints %d bytes only", p.file, out.Len())
+		// A line that roff takes for a request vanishes in silence.
+		want := notLetters.ReplaceAllString(strings.Join(p.shown(), ""), "")
+		if got := notLetters.ReplaceAllString(out.String(), ""); len(got) < len(want) {
+			t.Errorf("%s: man prints %d of %d letters", p.file, len(got), len(want))
 		}
 	}
 }
 
+var notLetters = regexp.MustCompile(`[^A-Za-z]+`)
+
+// shown returns the lines of a page without their markup.
+func (p *manPage) shown() (lines []string) {
+	for line := range strings.Lines(strings.ReplaceAll(p.Markdown, "```text", "")) {
+		if !strings.HasPrefix(line, "<!--") {
+			lines = append(lines, plain(line))
+		}
+	}
+	return lines
+}
+
 // elsewhere are pages of other packages that ours refer to.
-var elsewhere = []string{"fsfreeze(8)", "ip(8)", "syslog(3)"}
+var elsewhere = []string{"fallocate(1)", "fsfreeze(8)", "ip(8)", "syslog(3)"}
 
-var pageName = regexp.MustCompile(`^([A-Za-z_.]+) ?\(([1-9])\)`)
+var pageName = regexp.MustCompile("`([A-Za-z_.-]+)` ?\\(([158])\\)")
 
-// TestReferences: a page that is referred to exists, here or as a link.
+// TestReferences: a page of ours is named by a link, which TestLinks follows. Any other name must be known.
 func TestReferences(t *testing.T) {
 	for _, p := range pages(t) {
-		for _, line := range p.lines {
-			if !strings.HasPrefix(line, ".BR ") {
-				continue
-			}
-			_, args := splitMacro(line)
-			m := pageName.FindStringSubmatch(plain(strings.Join(args, "")))
-			if m == nil || slices.Contains(elsewhere, m[1]+"("+m[2]+")") {
-				continue
-			}
-			if _, err := os.Stat(filepath.Join(manDir, m[1]+"."+m[2])); err != nil {
-				t.Errorf("%s refers to %s(%s), which does not exist", p.file, m[1], m[2])
+		for _, m := range pageName.FindAllStringSubmatch(p.Markdown, -1) {
+			if name := m[1] + "(" + m[2] + ")"; !slices.Contains(elsewhere, name) {
+				t.Errorf("%s refers to %s, which is neither a link nor a page of another package", p.file, name)
 			}
 		}
 	}

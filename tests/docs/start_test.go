@@ -15,7 +15,7 @@ import (
 const forget = `rm -rf /usr/libexec/heartbeat /usr/share/heartbeat /etc/ha.d/* /etc/init.d/heartbeat /usr/bin/cl_status
 ! command -v heartbeatd hb_mon cl_status`
 
-// TestStartGuide does what docs/compat/first-cluster.md says on two machines that have nothing.
+// TestStartGuide follows testdata/classic/first-cluster.md on two machines that have nothing.
 func TestStartGuide(t *testing.T) {
 	t.Parallel()
 	if why := lab.Missing(); why != "" {
@@ -47,7 +47,7 @@ func TestStartGuide(t *testing.T) {
 	}
 	install := func(n *lab.Node) {
 		t.Helper()
-		for _, bl := range blocks(t, "compat/first-cluster.md") {
+		for _, bl := range blocks(t, classicScenarios+"first-cluster.md") {
 			if bl.Where == "serv-a serv-b" {
 				run(t, n, there(bl))
 			}
@@ -56,7 +56,7 @@ func TestStartGuide(t *testing.T) {
 	for _, n := range l.Nodes {
 		prepare(n)
 	}
-	for rest := blocks(t, "compat/first-cluster.md"); len(rest) > 0; {
+	for rest := blocks(t, classicScenarios+"first-cluster.md"); len(rest) > 0; {
 		var now []manual.Block
 		now, rest = stretch(rest)
 		where := now[0].Where

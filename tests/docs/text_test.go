@@ -61,7 +61,7 @@ func TestLinks(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 				continue
 			}
-			if top, _, below := strings.Cut(strings.TrimPrefix(to, docsDir+"/"), "/"); top == "man" || below && !slices.Contains(embedded.Trees, top) {
+			if top, _, below := strings.Cut(strings.TrimPrefix(to, docsDir+"/"), "/"); below && !slices.Contains(embedded.Trees, top) {
 				t.Errorf("%s: %s is not installed with the manual", name, m[1])
 			}
 			if m[2] == "" {
@@ -125,7 +125,7 @@ func TestHandshakeRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := read(t, docsDir+"/specs/resync-rules.md")
+	text := read(t, docsDir+"/reference/resync-rules.md")
 	rules := regexp.MustCompile(`(?:Rule: |return .*, )([0-9]{2,3})[)}]`).FindAllStringSubmatch(string(code), -1)
 	for _, m := range rules {
 		if !regexp.MustCompile(`\brule ` + m[1] + `\b`).MatchString(text) {
@@ -248,18 +248,7 @@ func TestVariablesExist(t *testing.T) {
 		t.Fatal(err)
 	}
 	src := strings.Join(sources(t), "\n") + string(testSystem) + string(makefile)
-	pages, err := filepath.Glob(docsDir + "/man/*.[158]")
-	if err != nil {
-		t.Fatal(err)
-	}
 	texts := guides(t)
-	for _, p := range pages {
-		data, err := os.ReadFile(p)
-		if err != nil {
-			t.Fatal(err)
-		}
-		texts[filepath.Base(p)] = string(data)
-	}
 	variable := regexp.MustCompile(`\b(HA|DRBD|DRBDD|OCF)_[A-Z_]*[A-Z]\b`)
 	found := 0
 	for name, text := range texts {

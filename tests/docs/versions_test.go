@@ -11,7 +11,7 @@ import (
 func TestVersionsAreNamed(t *testing.T) {
 	vague := regexp.MustCompile(`(?i)\b((this|the\s+(first|current))\s+(release|version)|(older|earlier)\s+(releases?|heartbeatd|drbdd))\b`)
 	quotedMessage := regexp.MustCompile("`[^`\n]*`")
-	for _, pattern := range []string{"*.md", "how-to/*.md", "man/*", "recovery/*.md", "reference/*.md", "compat/*.md"} {
+	for _, pattern := range []string{"*.md", "how-to/*.md", "reference/man/*", "recovery/*.md", "reference/*.md", "compat/*.md"} {
 		pages, _ := filepath.Glob("../../docs/" + pattern)
 		if len(pages) == 0 {
 			t.Errorf("no page matches %s", pattern)

@@ -81,7 +81,7 @@ func backupsAroundMidnight(f *fresh) {
 	backup("serv-a", earlierDay+" 23:58:00", "kill -9 $PPID", 137, "saved")
 	backup("serv-a", "2020-02-11 00:50:00", ":", 0, "complete")
 
-	// This is the script of 0.2.0.
+	// This makes a backup that has two snapshots.
 	f.expect("serv-a", `drbdadm view r0 now --mount-tag backup --exec '/etc/backup/restic backup --host shop --tag data --force . >/var/log/backup-data.log &&
 		/etc/backup/restic backup --host shop --tag config /etc /var/log/backup-data.log'`, 0, "")
 	f.expect("serv-a", "set -e\n"+guideBlock(f, "how-to/backup.md", "--keep-daily"), 0, "")

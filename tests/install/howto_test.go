@@ -137,6 +137,7 @@ const blockLimit = 4 * time.Minute
 // checks that a reader does not need. Each "#HEADING" after it selects the blocks directly below that heading.
 func readParts(t *testing.T, parts ...string) (blocks []manual.Block) {
 	t.Helper()
+	nodes := nodesVariable(t)
 	for _, part := range parts {
 		words := strings.Split(part, "#")
 		file := filepath.Join(repo, "docs/how-to", words[0]+".md")
@@ -147,7 +148,7 @@ func readParts(t *testing.T, parts ...string) (blocks []manual.Block) {
 		noError(t, err)
 		for _, b := range all {
 			for i, line := range b.Lines {
-				b.Lines[i] = machines.ForRelease(line)
+				b.Lines[i] = machines.ForRelease(strings.Replace(line, "$NODES", nodes, 1))
 			}
 		}
 		if len(words) == 1 {
@@ -162,6 +163,20 @@ func readParts(t *testing.T, parts ...string) (blocks []manual.Block) {
 		}
 	}
 	return blocks
+}
+
+// nodesVariable returns the options that the guide to the installation puts into $NODES. Each block runs in a shell of its own.
+func nodesVariable(t *testing.T) string {
+	t.Helper()
+	blocks, err := manual.Read(filepath.Join(repo, "docs/how-to/install.md"), "text")
+	noError(t, err)
+	for _, b := range blocks {
+		if value, found := strings.CutPrefix(b.Text(), "NODES="); found {
+			return strings.Join(strings.Fields(strings.ReplaceAll(value, "'", "")), " ")
+		}
+	}
+	t.Fatal("install.md does not set NODES")
+	return ""
 }
 
 // A recipe that selects sections must not leave one untested.
@@ -198,7 +213,7 @@ func TestEachServiceIsReadAfterAPowerCut(t *testing.T) {
 	}
 }
 
-// TestRecipesOfTheTutorials follows the tutorials on machines with systemd, which have the packages installed.
+// TestRecipesOfTheTutorials follows the scenarios for docs/compat/classic.md on machines with systemd, which have the packages installed.
 // The tests in tests/docs follow them without systemd, and build from source.
 func TestRecipesOfTheTutorials(t *testing.T) {
 	needRecipes(t)
@@ -206,7 +221,7 @@ func TestRecipesOfTheTutorials(t *testing.T) {
 	for _, page := range []string{"first-cluster", "first-mirror"} {
 		t.Run(page, func(t *testing.T) {
 			needSystemd(t)
-			file := filepath.Join(repo, "docs/compat", page+".md")
+			file := filepath.Join(repo, "tests/docs/testdata/classic", page+".md")
 			blocks, err := manual.Read(file, "sh")
 			if err != nil {
 				t.Fatal(err)

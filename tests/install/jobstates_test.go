@@ -8,7 +8,7 @@ import (
 	"example.org/classicha.git/tests/internal/machines"
 )
 
-// jobStates are the rows of the table in docs/specs/resources.md. Each job gets into its state soon after its timer starts.
+// jobStates are the rows of the table in docs/reference/resources.md. Each job gets into its state soon after its timer starts.
 var jobStates = []struct{ name, settings, state, paused string }{
 	{"idle", "ExecStart=true", "dead", "dead"},
 	{"failing", "ExecStart=false", "failed", "failed"},

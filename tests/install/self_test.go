@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/docs"
+	"example.org/classicha.git/internal/install/manpage"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -152,6 +153,14 @@ func TestTree(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	pages, err := manpage.All(os.DirFS(repo + "/docs"))
+	noError(t, err)
+	for _, p := range pages {
+		sources[p.Name+"."+p.Section] = []string{p.Roff()}
+		for _, alias := range p.Aliases() {
+			sources[alias+"."+p.Section] = []string{p.Link()}
+		}
+	}
 	for name, text := range files {
 		if base := filepath.Base(name); base != "heartbeatd" && base != "drbdd" || len(text) < 1<<20 {
 			made := strings.Contains(text, "--complete ") // for the shells, with the place of the program
@@ -160,13 +169,14 @@ func TestTree(t *testing.T) {
 			}
 		}
 	}
-	pages, _ := filepath.Glob(repo + "/docs/man/*")
 	for _, p := range pages {
-		if at := "usr/share/man/man" + p[len(p)-1:] + "/" + filepath.Base(p); files[at] == "" {
-			t.Errorf("%s is not installed: docs/embed.go", at)
+		for _, name := range append(p.Aliases(), p.Name) {
+			if at := "usr/share/man/man" + p.Section + "/" + name + "." + p.Section; files[at] == "" {
+				t.Errorf("%s is not installed", at)
+			}
 		}
 	}
-	for _, p := range []string{"usr/share/doc/heartbeatd/compat/first-cluster.md", "usr/share/doc/heartbeatd/ha.cf", "usr/share/doc/drbdd/compat/first-mirror.md", "usr/share/doc/drbdd/drbdd.cf"} {
+	for _, p := range []string{"usr/share/doc/heartbeatd/compat/classic.md", "usr/share/doc/heartbeatd/ha.cf", "usr/share/doc/drbdd/compat/classic.md", "usr/share/doc/drbdd/drbdd.cf"} {
 		if files[p] == "" {
 			t.Errorf("%s is not installed", p)
 		}

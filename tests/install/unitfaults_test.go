@@ -25,7 +25,7 @@ func TestUnitsRestartTheDaemons(t *testing.T) {
 	awaitScript(t, m, supervised+" && timeout 2 drbdadm role user | grep -q Primary")
 	sh("echo 1 >/srv/file; sync /srv/file; sed -i /keepalvie/d /etc/ha.d/ha.cf")
 
-	// An emergency removes the marker before it kills the daemon, and release 0.1.0 never creates it.
+	// An emergency removes the marker before it kills the daemon.
 	sh("rm /run/heartbeat/may-restart; systemctl kill -s KILL --kill-who=main heartbeat")
 	awaitScript(t, m, "systemctl is-failed heartbeat")
 	sh("systemctl start heartbeat; sed -i s/wfc-timeout.2/wfc-timeout\\ 0/g /etc/drbd.conf")

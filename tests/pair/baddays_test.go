@@ -8,13 +8,13 @@ import (
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
-// TestBadDays goes through docs/compat/recovery.md, with the client writing.
+// TestBadDays goes through tests/docs/testdata/classic/recovery.md, with the client writing.
 func TestBadDays(t *testing.T) {
 	c := newCluster(t, options{})
 	if a, _ := c.active(); a != c.A {
 		t.Fatalf("the service runs on %s", a.Name())
 	}
-	g := guide{Rig: c.Rig, page: "compat/recovery.md"}
+	g := guide{Rig: c.Rig, page: "../tests/docs/testdata/classic/recovery.md"}
 	cut := func(link int) func() { return func() { c.cutLink(link, "both ways") } }
 	mend := func() { c.Must(c.Lab.Heal()) }
 	synced := func() { c.A.Expect("Connected Primary/Secondary UpToDate/UpToDate", limit) }

@@ -16,10 +16,11 @@ func newDamagedCluster(t *testing.T) (c *cluster, steps []func()) {
 	c.A.Do("sh", "-ec", "cd "+mount+"; head -c 4M /dev/urandom >file; md5sum file >/run/sum; sync -f .")
 	c.B.Do("drbdadm", "snapshot", "r0", "before-upgrade")
 	c.A.Do("shred", "-n1", "-u", mount+"/file")
-	guide, err := os.ReadFile("../../docs/how-to/rollback.md")
+	guide, err := os.ReadFile("../../docs/how-to/snapshots.md")
 	c.Must(err)
+	_, section, _ := strings.Cut(string(guide), "\n### Without ssh\n")
 	nodes := map[string]*rig.Node{c.A.Name(): c.A, c.B.Name(): c.B}
-	for _, block := range regexp.MustCompile("(?s)```sh (serv-.)\n(.*?)```").FindAllStringSubmatch(string(guide), -1) {
+	for _, block := range regexp.MustCompile("(?s)```sh (serv-.)\n(.*?)```").FindAllStringSubmatch(section, -1) {
 		steps = append(steps, func() { c.Step("%s%s", block[2], nodes[block[1]].Do("sh", "-ec", block[2])) })
 	}
 	return c, steps

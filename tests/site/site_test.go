@@ -29,6 +29,9 @@ func TestSite(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	checkLinks(t, os.DirFS(dir))
+	if index, err := os.ReadFile(dir + "/searchindex.js"); err != nil || regexp.MustCompile(`"docs/(internals|specs)/`).Match(index) {
+		t.Errorf("the search must leave out the developers' pages: %v", err)
+	}
 
 	b, root := browser.Start(t), "file://"+dir+"/"
 	for _, width := range []int{390, 1400} {
@@ -54,7 +57,7 @@ func TestSite(t *testing.T) {
 			}
 			b.Screenshot("site-search-" + strings.Fields(query)[0] + "-" + strconv.Itoa(width))
 		}
-		for _, page := range []string{"index", "docs/limits", "docs/how-to/postgresql", "docs/recovery/runbook", "docs/reference/performance", "docs/reference/man/hb.8"} {
+		for _, page := range []string{"index", "docs/limits", "docs/how-to/postgresql", "docs/recovery/runbook", "docs/reference/performance", "docs/reference/man/hb-status.8"} {
 			b.Open(root + page + ".html")
 			b.Await(`document.querySelector("table:not(.wy-table-responsive table)") == null`) // A script makes them scroll.
 			if what := b.Eval(sticksOut); what != "" {

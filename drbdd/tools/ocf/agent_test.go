@@ -199,12 +199,12 @@ func TestActions(t *testing.T) {
 
 // TestParameters: names and defaults are in the manual page, and those of the agent of drbd-utils.
 func TestParameters(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/man/drbdd-ocf.8")
+	page, err := os.ReadFile("../../../docs/reference/man/drbdd-ocf.8.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range params {
-		if want := p.name + "=" + strings.ReplaceAll(p.deflt, "-", `\-`); !strings.Contains(string(page), want) {
+		if want := p.name + "=" + p.deflt; !strings.Contains(string(page), want) {
 			t.Errorf("the page lacks %s", want)
 		}
 	}

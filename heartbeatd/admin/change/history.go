@@ -45,14 +45,14 @@ type record struct {
 	// ServiceFiles were changed too. old/services.tar has those that existed before.
 	ServiceFiles []string `json:"service_files,omitempty"`
 
-	// 0.2.0 neither writes nor reads the following.
+	// The oldest stored records lack the following.
 	ServiceDirs []string            `json:"service_dirs,omitempty"` // These are like ServiceFiles, but a directory on some node.
 	Saved       map[string][]string `json:"saved,omitempty"`        // A rollback restores these paths of each node from old/NODE.tar.
 	Further     bool                `json:"further,omitempty"`      // The further files of each node are in NODE.more, if it has any.
 	Drbdd       []string            `json:"drbdd,omitempty"`        // drbdd is restarted on these nodes.
 	Rebinds     bool                `json:"rebinds,omitempty"`      // A service listened on a virtual IP that the change removes.
 
-	// 0.3.0 neither writes nor reads the following.
+	// Old records lack the following too.
 	Bound []netip.Addr `json:"bound,omitempty"` // These are the virtual IPs that the groups of those services lose, or new ones that their files name.
 	Away  []string     `json:"away,omitempty"`  // These nodes had missed a change, so their old files are not the previous version.
 
@@ -214,7 +214,7 @@ func (r *record) addFile(side, node, name, text string) {
 	set[node][name] = text
 }
 
-// formerInverse is no real inverse. 0.3.0 to 0.6.0 have stored it, so that 0.2.0 would not undo a part of a change.
+// formerInverse is no real inverse. The records of 0.6.0 still have it.
 const formerInverse = `it has changed files that this release does not know, so run "hb undo" on a node with heartbeatd 0.3.0 or later`
 
 // storedName returns where a record has a file of a node. dir is old/NODE, new/NODE or old/NODE.found.

@@ -67,7 +67,7 @@ func FuzzHistory(f *testing.F) {
 	})
 }
 
-// 0.2.0 writes and reads the archives with GNU tar.
+// Old archives were written by GNU tar.
 func TestArchivesAreThoseOfTar(t *testing.T) {
 	testkit.NeedPrograms(t, "tar")
 	dir := t.TempDir()

@@ -102,7 +102,7 @@ var mainFiles = []string{"drbd-84.conf", "drbd-83.conf", "drbd-82.conf", "drbd-0
 // alwaysHeld matches the included files that a set holds if they exist, even if an older release has stored the set.
 var alwaysHeld = regexp.MustCompile(`^drbd\.d/[^/]+\.(res|conf|secret)$`)
 
-// IsFurther reports whether a file is one of those that 0.2.0 did not handle: drbdd.cf, and any other included file.
+// IsFurther reports whether a file is one of those that the oldest records lack: drbdd.cf, and any other included file.
 func IsFurther(name string) bool {
 	return IsDRBD(name) && !slices.Contains(mainFiles, name) && !alwaysHeld.MatchString(name)
 }

@@ -37,7 +37,7 @@ func TestRestartFailsIfOneIsStillPending(t *testing.T) {
 	}
 }
 
-// The builds of 0.1.0 differ in their features, which only their help reveals. So the verbs of every release depend on its words.
+// The verbs of 0.6.0 find the features of a daemon in its help, so they depend on its words.
 func TestTheHelpOfDrbddNamesItsFeatures(t *testing.T) {
 	out := function(t, t.TempDir(), "facts", `drbdd() { '`+testkit.Program(t, "drbdd")+`' "$@"; }`, "drbdd_features")
 	for _, feature := range []string{"tls yes", "scrub", "evict-after"} {

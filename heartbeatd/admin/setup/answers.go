@@ -472,7 +472,7 @@ func (a *Answers) Check() error {
 	case a.Name != "" && len(a.resources()) == 0:
 		return errors.New("--name needs a group; give a service, a disk or a virtual IP")
 	case a.Disk != "" && len(a.Nodes) > 2:
-		return errors.New("a DRBD mirror has at most two nodes; remove --drbd or the third node")
+		return errors.New("a DRBD mirror has at most two nodes; remove --disk or the third node")
 	case a.Witness != "" && len(a.Nodes) > 2:
 		return errors.New("three or more nodes decide by majority and use no witness; remove --witness")
 	case a.Gateway.IsValid() && len(a.Nodes) > 2:

@@ -75,12 +75,12 @@ func NewStandalone(g config.Group, mirrors *drbd.Config, nodes []string) (*Stand
 			}
 			fallthrough
 		case spec.Kind.IsStorage(), spec.UsesDRBD(), spec.Unknown != "":
-			return nil, fmt.Errorf("the resource %s of group %s cannot be converted for a server without a cluster; see LEAVING BY HAND in hb_init(8)", redact.Word(r.Raw), out.Name)
+			return nil, fmt.Errorf("the resource %s of group %s cannot be converted for a server without a cluster; see LEAVING BY HAND in hb-remove(8)", redact.Word(r.Raw), out.Name)
 		}
 		out.Parts = append(out.Parts, part)
 	}
 	if len(out.Volumes) > len(slices.DeleteFunc(slices.Clone(out.Parts), func(p Part) bool { return !p.Mount.OwnsDevice() })) {
-		return nil, fmt.Errorf("group %s does not mount all its DRBD volumes, so a service may need the DRBD device; see LEAVING BY HAND in hb_init(8)", out.Name)
+		return nil, fmt.Errorf("group %s does not mount all its DRBD volumes, so a service may need the DRBD device; see LEAVING BY HAND in hb-remove(8)", out.Name)
 	}
 	return out, nil
 }
@@ -152,7 +152,7 @@ func (g *Standalone) SetUnits(s *State) error {
 	keeper, own := s.Job.Nodes[0].Name, s.Facts[0]
 	switch {
 	case !own.Systemd:
-		return fmt.Errorf("%s does not run systemd; see LEAVING BY HAND in hb_init(8)", keeper)
+		return fmt.Errorf("%s does not run systemd; see LEAVING BY HAND in hb-remove(8)", keeper)
 	case len(own.Unwritable) > 0:
 		return fmt.Errorf("%s on %s is full or read-only", own.Unwritable[0].Dir, keeper)
 	}

@@ -38,7 +38,7 @@ With --size, the mirror is in a new file, which is /var/lib/drbd/SERVICE.img unl
 It refuses directories that omit data which the service's settings or StateDirectory= name, or which it has open for writing, unless --unmirrored names it.
 It copies and verifies the data while the services run. It then stops them, repeats that for the files that have changed
 or were open for writing, and starts the group.
-The original data stays below the mount point; see THE ORIGINAL DATA in hb_init(8).
+The original data stays below the mount point; see THE ORIGINAL DATA in hb-init(8).
 If no service listens on the virtual IP, the verb finishes its work and says what is left to do.
 
 Unless the service is known to sync before it answers, the writes in its directories become synchronous; see sync_writes in haext.cf(5).

@@ -100,7 +100,7 @@ With --fence, the verb cuts the power of the peer through its fence device, and 
 Run it on the active node. Then run it with --active on the standby, which interrupts the services.
 
 With --watchdog, the standby stops feeding its watchdog, which resets it, and the verb reports the delay.
-Run it on the active node. See hb_drill(8).`,
+Run it on the active node. See hb-drill(8).`,
 	Options: getopt.Table{
 		{Name: "url", Value: "URL", Help: "measure the outage by fetching URL"},
 		{Name: "tcp", Value: "[HOST:]PORT", Help: "measure the outage by connecting to PORT"},

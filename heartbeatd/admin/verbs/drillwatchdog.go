@@ -165,5 +165,5 @@ func (d *watchdogDrill) record(ctx context.Context) error {
 	if !d.result.Failed() {
 		return nil
 	}
-	return fmt.Errorf("%s\nEnable the reset in the firmware or the hypervisor, or name another watchdog in ha.cf; see hb_drill(8)", d.result.Finding())
+	return fmt.Errorf("%s\nEnable the reset in the firmware or the hypervisor, or name another watchdog in ha.cf; see hb-drill(8)", d.result.Finding())
 }

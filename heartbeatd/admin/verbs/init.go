@@ -80,13 +80,14 @@ func InitOptions() (all getopt.Table) {
 }
 
 var initUsageText = `usage: hb init [OPTION]...
-       hb init --join=HOST [-y] [-d DIR]
 Sets up a new cluster. Run it as root on the node that has the data; it reaches the peer with ssh.
 It writes ha.cf, haresources, authkeys, haext.cf and drbd.conf. With --apply it also creates the mirror,
 copies the service's data onto it and starts the cluster. Without options it asks questions.
 If a run was interrupted, repeat the command or run hb init --apply.
 
-` + InitOptions().Help(32) + `
+` + strings.Replace(InitOptions().Help(32), "--drbd=", "--disk=", 1) + `
+--drbd is the older name of --disk.
+To add a node to a cluster, use hb node add.
 It never replaces the files of a running cluster. Any other existing file is kept as FILE.DATE.
 Exit code: 0 done; 1 refused or failed; 2 wrong usage.
 `

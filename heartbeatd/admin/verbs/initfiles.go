@@ -165,7 +165,7 @@ func (i *initializing) join(ctx context.Context) error {
 }
 
 const (
-	changeAdvice       = "To add a service or a mirror, use hb add. To dissolve the cluster, use hb remove --all. See CHANGING A CLUSTER in hb_init(8)"
+	changeAdvice       = "To add a service or a mirror, use hb add. To dissolve the cluster, use hb remove --all. See hb(8)"
 	heartbeatIsRunning = "heartbeat is running on this node"
 )
 

@@ -22,7 +22,7 @@ func releasedRecords(t *testing.T) (list []string) {
 	return list
 }
 
-// TestInitRecordsKeepTheirMembers also shows that 0.2.0 ignores nothing in a record of this release. Only Links is left
+// TestInitRecordsKeepTheirMembers also shows that a new record has the same members. Only Links is left
 // out, because ha.cf has the links; 0.2.0 wrote null there if the operator had chosen them.
 func TestInitRecordsKeepTheirMembers(t *testing.T) {
 	members := func(text string) string {

@@ -27,13 +27,13 @@ var statusVerb = verb{
 	Details: `The status first says whether each group is up, and where. The worst problem follows, with the next command and its
 effects. Each further problem gets one line. If heartbeat is not running on the local node, root gets the status of a peer.
 
-The exit code is 0 if the status is OK, and 1 if it is BUSY, WARNING or CRITICAL. --wait also ends with 0 if the only warning is about a missing witness or quorum. hb_mon(8) explains these words and the
-kinds of problems, and has a check for monitoring systems. An interrupted verb is a warning until another verb has run.
+The exit code is 0 if the status is OK, and 1 if it is BUSY, WARNING or CRITICAL. --wait also ends with 0 if the only warning is about a missing witness or quorum. HEALTH and PROBLEM KINDS in hb-status(8) explain these words and the
+problems, and hb-mon(8) has a check for monitoring systems. An interrupted verb is a warning until another verb has run.
 
 To get the status as a web page, add a line such as "metrics 9664" to haext.cf, and run "hb apply".
 
 The JSON object has the members severity, headline, node, time, groups, problems, nodes and mirrors, and may have witness,
-backups, fence_drills, watchdog_drills, ping_nodes and notes. The state of a group is up, starting, stopping, stopped (on purpose), unknown, unreachable, suspended, failing,
+backups, fence_drills, watchdog_drills, ping_nodes and notes. The state of a group is up, starting, recovering, stopping, stopped (on purpose), unknown, unreachable, suspended, failing,
 down or "running twice". A running group has the list proofs.
 Each problem has a severity, a kind, a subject, a text, its anchor in the runbook, and the lists next and effects.
 A next step has a text, and may have a command and the node on which that runs.

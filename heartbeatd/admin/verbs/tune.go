@@ -31,7 +31,7 @@ It encrypts the heartbeats, and gives each mirror "tls yes", for which the mirro
 A running PostgreSQL gets recovery_init_sync_method = syncfs with ALTER SYSTEM, which "hb undo" does not take back.
 All nodes must be active, and the mirrors in sync.
 
-A value that no release of "hb init" would have written is yours. It is kept and named, and the settings that depend on it follow it.
+A value that "hb init" has never written is yours. It is kept and named, and the settings that depend on it follow it.
 keepalive, warntime and deadtime count as one setting, and so do DRBD's timeout, ping-int and connect-int.
 "failover per-group" is not added if several groups prefer one node, because they may depend on each other.
 

@@ -1,5 +1,5 @@
 // Package problem has one row for each kind of problem. The verdict, the status, the alerts, the metrics, the page and
-// PROBLEM KINDS of hb_mon(8) all read this table. The package is pure.
+// PROBLEM KINDS of hb-status(8) all read this table. The package is pure.
 //
 // docs/CONTRIBUTING.md shows how to add a kind.
 package problem
@@ -30,7 +30,7 @@ type Row struct {
 
 	Next    []Step // Package overview replaces these where the state of the cluster allows better advice.
 	Runbook string // This is an anchor in docs/recovery/runbook.md.
-	Manual  string // This is the description in hb_mon(8), in roff.
+	Manual  string // This is the description in hb-status(8), as one line of Markdown. A name such as ha.cf(5) becomes a link.
 }
 
 // Alert says how a problem alerts.

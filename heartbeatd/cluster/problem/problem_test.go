@@ -24,19 +24,18 @@ func read(t *testing.T, name string) string {
 }
 
 func TestGeneratedProblemKinds(t *testing.T) {
-	const file = root + "docs/man/hb_mon.8"
-	old := read(t, file)
-	head, rest, _ := strings.Cut(old, ".SS "+sections[0].title+"\n")
-	_, tail, _ := strings.Cut(rest, "\n.SH ")
-	text := []byte(head)
+	const dir = root + "docs/reference/man/"
+	const file = dir + "hb-status.8.md"
+	head, rest, _ := strings.Cut(read(t, file), "### "+sections[0].title+"\n")
+	_, tail, _ := strings.Cut(rest, "\n## ")
+	var text []byte
 	for _, s := range sections {
-		text = fmt.Appendf(text, ".SS %s\n", strings.TrimSpace(s.title+"\n"+s.intro))
+		text = fmt.Appendf(text, "### %s\n\n", strings.TrimSpace(s.title+"\n\n"+s.intro))
 		for _, r := range s.rows {
-			text = fmt.Appendf(text, ".TP\n.BR %s \" (%s)\"\n%s\n", r.Kind, r.Severity, r.Manual)
+			text = fmt.Appendf(text, "* `%s` (%s)\\\n  %s\n\n", r.Kind, r.Severity, r.Manual)
 		}
 	}
-	text = append(text, ".SH "+tail...)
-	testkit.Generated(t, file, string(text))
+	testkit.Generated(t, file, head+testkit.LinkPages(dir, string(text))+"## "+tail)
 }
 
 // Each kind has a complete entry in the runbook, and each entry lists exactly its kinds.

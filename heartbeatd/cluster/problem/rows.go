@@ -10,9 +10,9 @@ var sections = []struct {
 	{"Proofs", "The subject is a group, or the mount point of a file system.", proofs},
 	{"Readiness of the standby", "", standby},
 	{"Fencing and quorum", "", fencing},
-	{"Standby drills", `The subject is a group that the node does not run; see \fBhb_drill\fR(8).`, drills},
-	{"Backups", `The subject is a group that has a \fBbackup\fR line in \fBhaext.cf\fR(5).`, backups},
-	{"Announcements", `The subject is the address or DNS name of an \fBannounce\fR line in \fBhaext.cf\fR(5).`, announcements},
+	{"Standby drills", "The subject is a group that the node does not run; see hb-drill(8).", drills},
+	{"Backups", "The subject is a group that has a `backup` line in haext.cf(5).", backups},
+	{"Announcements", "The subject is the address or DNS name of an `announce` line in haext.cf(5).", announcements},
 	{"DRBD mirrors", "", mirrors},
 	{"The daemon and its configuration", "", daemon},
 }

@@ -5,12 +5,12 @@ var daemon = []Row{
 		Kind: "maintenance", Severity: Warning, Alert: Silent, Rank: 50, Traits: OwnWords | ShownByPart | LeftByVerb, Runbook: "the-cluster-is-busy",
 		Causes: []Effect{{When: InMaintenance, Traits: Outage}},
 		Next:   []Step{{Text: "When the work is done, run on {subject}", Command: "hb maint off", On: "{subject}"}},
-		Manual: `A node is in maintenance mode; see \fBhb_maint\fR(8).`,
+		Manual: "A node is in maintenance mode; see hb-maint(8).",
 	},
 	{
 		Kind: "config_drift", Severity: Warning, Alert: Silent, Traits: OwnWords | Obstacle | LeftByVerb, Runbook: "files-are-not-applied",
 		Next:   []Step{remedy, applyCorrect},
-		Manual: `A configuration file differs between the nodes: one of the cluster's files, or a file of the services (see \fBhaext.cf\fR(5)).`,
+		Manual: "A configuration file differs between the nodes: one of the cluster's files, or a file of the services (see haext.cf(5)).",
 	},
 	{
 		Kind: "config_unchecked", Severity: Warning, Traits: OwnWords, Runbook: "files-are-not-applied",
@@ -31,7 +31,7 @@ var daemon = []Row{
 	{
 		Kind: "command_interrupted", Severity: Warning, Alert: Silent, Runbook: "a-command-was-interrupted",
 		Next:   []Step{asRoot},
-		Manual: `A verb of \fBhb\fR was interrupted, and no verb has run since.`,
+		Manual: "A verb of `hb` was interrupted, and no verb has run since.",
 	},
 	{
 		Kind: "state_unwritable", Severity: Warning, Alert: ByEveryNode, Traits: OwnWords | Obstacle, Runbook: "other-problems",
@@ -65,8 +65,7 @@ Its peers send the alerts for its problems.`,
 			{Text: "To set up a cluster", Command: "hb init"},
 			{Text: "To join an existing cluster, run on one of its nodes", Command: "hb node add {subject}"},
 		},
-		Manual: `The machine has no \fIha.cf\fR.
-This kind and the next four say why the local daemon gives no status.`,
+		Manual: "The machine has no `ha.cf`. This kind and the next four say why the local daemon gives no status.",
 	},
 	{
 		Kind: "no_access", Severity: Warning, Traits: OwnWords, Runbook: "other-problems",
@@ -121,9 +120,8 @@ This kind and the next four say why the local daemon gives no status.`,
 	},
 	{
 		Kind: "more_problems", Severity: Warning, Traits: OwnWords, Runbook: "other-problems",
-		Next: []Step{{Text: "To see them, run on {node}", Command: "hb status -v", On: "{node}"}},
-		Manual: `A peer has more problems than the 8 that it sends to the other nodes.
-Run \fBhb mon\fR on that peer to see them all.`,
+		Next:   []Step{{Text: "To see them, run on {node}", Command: "hb status -v", On: "{node}"}},
+		Manual: "A peer has more problems than the 8 that it sends to the other nodes. Run `hb mon` on that peer to see them all.",
 	},
 	{
 		Kind: "other", Severity: Warning, Runbook: "other-problems",

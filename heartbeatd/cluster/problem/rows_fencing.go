@@ -53,12 +53,12 @@ While a group is stopped, the summary says that the failover waits for the resul
 	{
 		Kind: "no_witness", Severity: Warning, Alert: Silent, Traits: OwnWords | Advisory | Foresight | Shared | Standing, Runbook: "there-is-no-witness",
 		Next:   []Step{{Text: "For an automatic failover, add a third host or a bucket as the witness", Command: "hb witness HOST"}},
-		Manual: `Two nodes have \fBno_quorum freeze\fR, and neither a witness nor fence devices. If the active node fails, the standby waits for the operator.`,
+		Manual: "Two nodes have `no_quorum freeze`, and neither a witness nor fence devices. If the active node fails, the standby waits for the operator.",
 	},
 	{
 		Kind: "partition_unprotected", Severity: Warning, Alert: Silent, Traits: OwnWords | Advisory | Foresight | Shared | Standing, Runbook: "there-is-no-witness",
 		Next:   []Step{{Text: "To prevent that, run", Command: "hb tune"}},
-		Manual: `Nodes that lose contact could both run a group, and \fBno_quorum ignore\fR does not say that this is wanted.`,
+		Manual: "Nodes that lose contact could both run a group, and `no_quorum ignore` does not say that this is wanted.",
 	},
 	{
 		Kind: "witness_on_node", Severity: Warning, Traits: OwnWords | Advisory | Foresight, Runbook: "there-is-no-witness",
@@ -79,14 +79,13 @@ For a bucket, the text names the cause.`,
 	},
 	{
 		Kind: "not_encrypted", Severity: Warning, Traits: OwnWords, Runbook: "files-are-not-applied",
-		Next: []Step{{Text: "Upgrade all nodes, and give them the same encrypt setting and keys", Command: "hb apply"}},
-		Manual: `\fBencrypt\fR is set, but a peer causes clear text.
-This is CRITICAL if a node with \fBencrypt require\fR has to send clear text.`,
+		Next:   []Step{{Text: "Upgrade all nodes, and give them the same encrypt setting and keys", Command: "hb apply"}},
+		Manual: "`encrypt` is set, but a peer causes clear text. This is CRITICAL if a node with `encrypt require` has to send clear text.",
 	},
 	{
 		Kind: "cannot_decrypt", Severity: Warning, Blocker: 20, Traits: OwnWords | Misjudged, Runbook: "files-are-not-applied",
 		Next:   []Step{{Text: "On the node that has the correct authkeys, run", Command: "hb apply"}},
-		Manual: `A peer is dead, and encrypted packets arrive that fit no key in \fIauthkeys\fR.`,
+		Manual: "A peer is dead, and encrypted packets arrive that fit no key in `authkeys`.",
 	},
 	{
 		Kind: "witness_cannot_vote", Severity: Warning, Traits: OwnWords, Runbook: "the-witness-is-down",
@@ -127,7 +126,7 @@ The lost peer must stay off, because it could get the vote and start the service
 	{
 		Kind: "quorum_not_enforced", Severity: Warning, Traits: OwnWords | LeftByVerb, Runbook: "files-are-not-applied",
 		Next:   []Step{sameSettings},
-		Manual: `Not all nodes support \fBno_quorum\fR or have that setting.`,
+		Manual: "Not all nodes support `no_quorum` or have that setting.",
 	},
 	{
 		Kind: "quorum_change_pending", Severity: Warning, Traits: OwnWords | LeftByVerb, Runbook: "files-are-not-applied",

@@ -28,8 +28,7 @@ var groups = []Row{
 		Kind: "group_unavailable", Severity: Warning, Alert: Silent, Traits: OwnWords | Outage | ShownByPart, Runbook: "a-group-does-not-run",
 		Causes: transition,
 		Next:   []Step{remedy, wait},
-		Manual: `A group is unavailable after a failure or a start of heartbeat.
-This is CRITICAL while the local node waits for a silent peer until \fBinitdead\fR expires.`,
+		Manual: "A group is unavailable after a failure or a start of heartbeat. This is CRITICAL while the local node waits for a silent peer until `initdead` expires.",
 	},
 	{
 		Kind: "group_slow", Severity: Warning, Alert: AtOnce, Traits: OwnWords | Outage, Runbook: "a-group-does-not-run",
@@ -46,9 +45,8 @@ The peer has the vote of the witness and may run the group, but cannot be reache
 	},
 	{
 		Kind: "group_may_still_run", Severity: Critical, Traits: OwnWords | Elsewhere, Runbook: "a-service-runs-twice",
-		Next: []Step{remedy, {Text: "When the group has stopped there, run on {node}", Command: "hb cleanup {group}", On: "{node}"}},
-		Manual: `A node that could not stop a group is now dead and has not been fenced. \fBhb_cleanup\fR(8)
-explains when this problem and the next one end.`,
+		Next:   []Step{remedy, {Text: "When the group has stopped there, run on {node}", Command: "hb cleanup {group}", On: "{node}"}},
+		Manual: "A node that could not stop a group is now dead and has not been fenced. hb-cleanup(8) explains when this problem and the next one end.",
 	},
 	{
 		Kind: "last_stop_failed", Severity: Warning, Traits: OwnWords, Runbook: "a-group-does-not-run",
@@ -74,12 +72,12 @@ explains when this problem and the next one end.`,
 		Kind: "stopped_by_operator", Severity: Warning, Rank: 130, Traits: OwnWords | LeftByVerb, Runbook: "a-group-does-not-run",
 		Causes: failureOfGroup,
 		Next:   []Step{{Text: "To start the group", Command: "hb start {group}"}},
-		Manual: `The group was stopped with \fBResourceManager givegroup\fR.`,
+		Manual: "The group was stopped with `ResourceManager givegroup`.",
 	},
 	{
 		Kind: "removal_failed", Severity: Critical, Runbook: "a-group-does-not-run",
 		Next:   []Step{{Text: "Stop those resources on {node}, then run there", Command: "hb cleanup", On: "{node}"}},
-		Manual: `A resource that was removed from \fIharesources\fR could not be stopped.`,
+		Manual: "A resource that was removed from `haresources` could not be stopped.",
 	},
 	{
 		Kind: "groups_dependent", Severity: Warning, Traits: OwnWords, Runbook: "files-are-not-applied",
@@ -88,11 +86,8 @@ explains when this problem and the next one end.`,
 	},
 	{
 		Kind: "service_left_stopped", Severity: Critical, Traits: OwnWords, Runbook: "a-command-was-interrupted",
-		Next: []Step{remedy, asRoot},
-		Manual: `\fBhb add\fR or \fBhb remove\fR has stopped a service and was interrupted, and the service does not run.
-The subject is the service, which no group has at that time.
-It is a group if \fBhb apply\fR has replaced a virtual IP on which a service listens, and was interrupted before the restart.
-After \fBhb remove \-\-all\fR has ended heartbeat, \fBhb\fR itself sends this alert, without a subject.`,
+		Next:   []Step{remedy, asRoot},
+		Manual: "`hb add` or `hb remove` has stopped a service and was interrupted, and the service does not run. The subject is the service, which no group has at that time. It is a group if `hb apply` has replaced a virtual IP on which a service listens, and was interrupted before the restart. After `hb remove --all` has ended heartbeat, `hb` itself sends this alert, without a subject.",
 	},
 	{
 		Kind: "group_incomplete", Severity: Critical, Traits: OwnWords, Runbook: "a-node-has-no-quorum",
@@ -120,8 +115,7 @@ While the service is being restarted, the text says for how long the restart has
 		Kind: "service_recovering", Severity: Busy, Rank: 150, Runbook: "a-service-has-failed",
 		Causes: []Effect{{When: SameSubject, Traits: Outage, Kinds: []string{"group_moving"}}},
 		Next:   []Step{{Text: "A restart or a switchover would begin the recovery again. To wait for its end", Command: "hb status --wait"}},
-		Manual: `A service accepts no clients, as in a crash recovery, and is left alone while it makes progress.
-Its group is unavailable, so \fBgroup_slow\fR follows, and is then CRITICAL.`,
+		Manual: "A service accepts no clients, as in a crash recovery, and is left alone while it makes progress. Its group is unavailable, so `group_slow` follows, and is then CRITICAL.",
 	},
 	{
 		Kind: "check_retrying", Severity: Warning, Traits: OwnWords | Symptom, Runbook: "a-service-has-failed",
@@ -135,9 +129,8 @@ Its group is unavailable, so \fBgroup_slow\fR follows, and is then CRITICAL.`,
 	},
 	{
 		Kind: "group_barred", Severity: Warning, Traits: Obstacle, Runbook: "the-standby-is-not-ready",
-		Next: []Step{cleanup},
-		Manual: `A group has left a node after a failure there. \fBhb_cleanup\fR(8)
-clears the failure.`,
+		Next:   []Step{cleanup},
+		Manual: "A group has left a node after a failure there. hb-cleanup(8) clears the failure.",
 	},
 	{
 		Kind: "carrier_lost", Severity: Critical, Rank: 90, Traits: OwnWords, Runbook: "the-client-link-is-down",
@@ -182,10 +175,8 @@ var standby = []Row{
 	},
 	{
 		Kind: "last_start_failed", Severity: Warning, Runbook: "the-standby-is-not-ready",
-		Next: []Step{cleanup},
-		Manual: `The last start of a group failed on the standby, so a failover would not work now.
-The problem is reported until the group has started on that node, \fBhb_cleanup\fR(8)
-is run, or heartbeat is stopped on that node.`,
+		Next:   []Step{cleanup},
+		Manual: "The last start of a group failed on the standby, so a failover would not work now. The problem is reported until the group has started on that node, hb-cleanup(8) is run, or heartbeat is stopped on that node.",
 	},
 	{
 		Kind: "standby_cannot_start", Severity: Warning, Traits: Foresight, Runbook: "the-standby-is-not-ready",

@@ -8,9 +8,8 @@ var drills = []Row{
 	},
 	{
 		Kind: "drill_missed", Severity: Warning, Traits: Foresight | Advisory, Runbook: "the-standby-is-not-ready",
-		Next: []Step{drillAgain},
-		Manual: `An automatic drill has been due for a day, or the stored result cannot be read.
-Without \fBauto=yes\fR, a scheduled drill could not run, or is late by more than an hour plus its timeout.`,
+		Next:   []Step{drillAgain},
+		Manual: "An automatic drill has been due for a day, or the stored result cannot be read. Without `auto=yes`, a scheduled drill could not run, or is late by more than an hour plus its timeout.",
 	},
 }
 
@@ -51,7 +50,7 @@ var announcements = []Row{
 	{
 		Kind: "announce_partial", Severity: Warning, Runbook: "clients-cannot-connect",
 		Next:   []Step{{Text: "Remove the other record of {subject}, or add an announce line for it and run", Command: "hb apply"}},
-		Manual: `A DNS name also has an A or AAAA record that no \fBannounce\fR line manages, so some clients do not follow a failover.`,
+		Manual: "A DNS name also has an A or AAAA record that no `announce` line manages, so some clients do not follow a failover.",
 	},
 	{
 		Kind: "announce_stale", Severity: Critical, Runbook: "clients-cannot-connect",

@@ -91,13 +91,13 @@ var mirrors = []Row{
 		Kind: "scrub_overdue", Severity: Warning, Traits: OwnWords, Runbook: "the-disks-differ",
 		Causes: []Effect{effect(SameSubject, "scrub_overdue")},
 		Next:   []Step{{Text: "To scrub the mirror now, run on {node}", Command: "drbdadm scrub {resource}", On: "{node}"}},
-		Manual: `The mirror is in sync, but no scrub has finished in time; see \fBscrub\fR in \fBdrbdd.cf\fR(5).`,
+		Manual: "The mirror is in sync, but no scrub has finished in time; see `scrub` in drbdd.cf(5).",
 	},
 	{
 		Kind: "slow_copy", Severity: Warning, Rank: 80, Traits: OwnWords, Runbook: "a-disk-has-failed",
 		Causes: []Effect{effect(SameSubject, "slow_copy", "mirror_replication_lost", "mirror_unknown")},
 		Next:   []Step{{Text: "Repair the slow part. For details, run on {node}", Command: "drbdadm status {resource}", On: "{node}"}},
-		Manual: `A disk, the replication link or drbdd hangs or is very slow, or drbdd has evicted a copy; see \fBevict\-after\fR in \fBdrbdd.cf\fR(5).`,
+		Manual: "A disk, the replication link or drbdd hangs or is very slow, or drbdd has evicted a copy; see `evict-after` in drbdd.cf(5).",
 	},
 	{
 		Kind: "snapshot_store", Severity: Warning, Traits: OwnWords, Runbook: "snapshots-were-lost",
@@ -105,7 +105,7 @@ var mirrors = []Row{
 			{Text: "To see which snapshots are left, run on {node}", Command: "drbdadm snapshots {subject}", On: "{node}"},
 			{Text: "Repair the store if it has failed or is full. To clear the warning, run there", Command: "drbdadm snapshot-ack {subject}", On: "{node}"},
 		},
-		Manual: `A node's snapshot store has failed or is full, or snapshots were lost or could not be taken; see SNAPSHOTS in \fBdrbdd\fR(8).`,
+		Manual: "A node's snapshot store has failed or is full, or snapshots were lost or could not be taken; see SNAPSHOTS in drbdd(8).",
 	},
 	{
 		Kind: "drbd_adjust_needed", Severity: Warning, Traits: OwnWords | LeftByVerb, Runbook: "files-are-not-applied",

@@ -11,7 +11,7 @@ var nodes = []Row{
 		Kind: "heartbeat_late", Severity: Warning, Alert: Silent, Rank: 40, Traits: OwnWords | ShownByPart, Runbook: "a-node-is-dead",
 		Causes: lossOfNode,
 		Next:   []Step{wait},
-		Manual: `No heartbeat has arrived from a node for half of \fBdeadtime\fR.`,
+		Manual: "No heartbeat has arrived from a node for half of `deadtime`.",
 	},
 	{
 		Kind: "node_never_heard", Severity: Warning, Traits: OwnWords, Runbook: "a-heartbeat-link-is-down",
@@ -31,7 +31,7 @@ var nodes = []Row{
 	{
 		Kind: "waiting_for_peer", Severity: Warning, Blocker: 70, Traits: OwnWords, Runbook: "both-nodes-were-down",
 		Next:   []Step{{Text: "Start {subject}, or reconnect it. If only heartbeat is stopped, run there", Command: "systemctl start heartbeat", On: "{subject}"}},
-		Manual: `The local node does not start groups, because \fBwait_for_peer\fR makes it wait for another node.`,
+		Manual: "The local node does not start groups, because `wait_for_peer` makes it wait for another node.",
 	},
 	{
 		Kind: "duplicate_node", Severity: Warning, Traits: OwnWords | Obstacle, Runbook: "a-node-was-reverted",
@@ -58,7 +58,7 @@ Both nodes show the problems of a link, even if only one direction fails.`,
 	{
 		Kind: "link_faulty", Severity: Warning, Alert: Silent, Traits: OwnWords | Relayed | Anonymous, Runbook: "a-heartbeat-link-is-down",
 		Next:   []Step{{Text: "Repair the link, then run", Command: "hb link reset", On: "{node}"}},
-		Manual: `A heartbeat link has gone down repeatedly; see \fBhb_link\fR(8).`,
+		Manual: "A heartbeat link has gone down repeatedly; see hb-link(8).",
 	},
 	{
 		Kind: "link_not_open", Severity: Warning, Traits: OwnWords | Relayed | Anonymous, Runbook: "a-heartbeat-link-is-down",
@@ -84,11 +84,11 @@ Both nodes show the problems of a link, even if only one direction fails.`,
 	{
 		Kind: "per_group_not_enforced", Severity: Warning, Traits: OwnWords | LeftByVerb, Runbook: "files-are-not-applied",
 		Next:   []Step{sameSettings},
-		Manual: `The nodes do not agree on \fBfailover per\-group\fR; see \fBhaext.cf\fR(5).`,
+		Manual: "The nodes do not agree on `failover per-group`; see haext.cf(5).",
 	},
 	{
 		Kind: "per_group_ending", Severity: Warning, Traits: OwnWords, Runbook: "files-are-not-applied",
 		Next:   []Step{{Text: "Bring the groups of each preferred node together", Command: "hb move GROUP"}},
-		Manual: `\fBfailover per\-group\fR was removed, but stays in effect while the groups of a preferred node run on different nodes.`,
+		Manual: "`failover per-group` was removed, but stays in effect while the groups of a preferred node run on different nodes.",
 	},
 }

@@ -69,13 +69,13 @@ var proofs = []Row{
 	{
 		Kind: "status_port_closed", Severity: Warning, Traits: Advisory, Runbook: "clients-cannot-connect",
 		Next:   []Step{{Text: "Stop the program that has the port, or correct the metrics line in haext.cf. To find the program, run on {node}", Command: "ss -ltnp", On: "{node}"}},
-		Manual: `A node with \fBreachable_at_node\fR cannot listen on the port of its \fBmetrics\fR line, so a load balancer would not send it any clients.`,
+		Manual: "A node with `reachable_at_node` cannot listen on the port of its `metrics` line, so a load balancer would not send it any clients.",
 	},
 	{
 		Kind: "balancer_silent", Severity: Warning, Rank: 25, Traits: OwnWords | Advisory | Unreached, Runbook: "clients-cannot-connect",
 		Next: []Step{{Text: "Check the load balancer, and the network and the firewall of {subject}"},
 			{Text: "If that host is not meant to check the node any more, run on {subject}", Command: "hb reload", On: "{subject}"}},
-		Manual: `The regular requests for \fB/active\fR at a node with \fBreachable_at_node\fR have ceased, so the load balancer probably sends it no clients.`,
+		Manual: "The regular requests for `/active` at a node with `reachable_at_node` have ceased, so the load balancer probably sends it no clients.",
 	},
 	{
 		Kind: "default_route_missing", Severity: Warning, Traits: OwnWords | Advisory | Unreached, Runbook: "clients-cannot-connect",
@@ -87,8 +87,7 @@ var proofs = []Row{
 		Kind: "standby_route_missing", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "clients-cannot-connect",
 		Next: []Step{{Text: "Restore the default route of {node}. To wait for the next test", Command: "hb status --wait"},
 			{Text: `If no client needs a router, or a script of the group adds the route, add "proofs_exclude route" to haext.cf instead`}},
-		Manual: `A standby has had no default route for 15 s, but the active node has one, and no group has the OCF agent \fBRoute\fR.
-A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic failover still happens.`,
+		Manual: "A standby has had no default route for 15 s, but the active node has one, and no group has the OCF agent `Route`. A switchover needs `--force`, and `hb rolling` refuses; an automatic failover still happens.",
 	},
 	{
 		Kind: "certificate_expiring", Severity: Warning, Traits: Foresight | Advisory | Shared, Runbook: "a-certificate-expires",
@@ -104,9 +103,7 @@ A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic f
 		Kind: "database_version_differs", Severity: Warning, Rank: 190, Traits: Foresight | OwnWords | Advisory, Runbook: "database-versions-differ",
 		Next: []Step{{Text: "Install the same versions on both nodes, or continue the upgrade as its guide shows"},
 			{Text: "To rehearse a change of the data on a copy, run on {node}", Command: "hb drill --standby --before=COMMAND", On: "{node}"}},
-		Manual: `A standby has another major version of a database than the active node, or of a library with which PostgreSQL sorts its text.
-A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic failover still happens.
-Or the active node runs PostgreSQL beside the unused data of a later major version.`,
+		Manual: "A standby has another major version of a database than the active node, or of a library with which PostgreSQL sorts its text. A switchover needs `--force`, and `hb rolling` refuses; an automatic failover still happens. Or the active node runs PostgreSQL beside the unused data of a later major version.",
 	},
 	{
 		Kind: "data_owner_unknown", Severity: Warning, Traits: OwnWords | Advisory, Runbook: "the-standby-is-not-ready",
@@ -119,8 +116,7 @@ Or the active node runs PostgreSQL beside the unused data of a later major versi
 		Causes: []Effect{effect(SameSubject, "drill_failed")},
 		Next: []Step{{Text: "Give each account the same ID on both nodes. To see the names and the commands, run", Command: "hb check --peer=all"},
 			{Text: `If no service depends on the names, add "proofs_exclude owners" to haext.cf instead`}},
-		Manual: `A user or group that owns data on a mirror does not exist on the standby, or has another ID there.
-A switchover needs \fB\-\-force\fR; an automatic failover still happens.`,
+		Manual: "A user or group that owns data on a mirror does not exist on the standby, or has another ID there. A switchover needs `--force`; an automatic failover still happens.",
 	},
 	{
 		Kind: "collation_outdated", Severity: Warning, Traits: Advisory | Shared, Runbook: "database-versions-differ",
@@ -138,8 +134,7 @@ A switchover needs \fB\-\-force\fR; an automatic failover still happens.`,
 		Kind: "data_not_mirrored", Severity: Warning, Rank: 160, Traits: Advisory, Runbook: "data-is-not-mirrored",
 		Causes: []Effect{effect(SameSubject, "drill_failed")},
 		Next:   mirrorData,
-		Manual: `A known database, or a service with \fBStateDirectory=\fR, keeps data on a local disk.
-A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic failover still happens.`,
+		Manual: "A known database, or a service with `StateDirectory=`, keeps data on a local disk. A switchover needs `--force`, and `hb rolling` refuses; an automatic failover still happens.",
 	},
 	{
 		Kind: "data_maybe_not_mirrored", Severity: Warning, Traits: Advisory, Runbook: "data-is-not-mirrored",
@@ -167,18 +162,18 @@ A switchover needs \fB\-\-force\fR, and \fBhb rolling\fR refuses; an automatic f
 		Kind: "sync_writes_missing", Severity: Warning, Alert: Silent, Traits: OwnWords | Advisory | Foresight | Shared | Standing, Runbook: "writes-are-not-durable",
 		Next: []Step{{Text: "To make the writes there synchronous, run", Command: "hb tune"},
 			{Text: `If the service syncs by itself, add "sync_writes no {subject}" to haext.cf instead`}},
-		Manual: `A service that is not known to sync keeps data on a mirror, and that directory has no line \fBsync_writes\fR.`,
+		Manual: "A service that is not known to sync keeps data on a mirror, and that directory has no line `sync_writes`.",
 	},
 	{
 		Kind: "sync_writes_failed", Severity: Warning, Traits: Advisory | Foresight, Runbook: "writes-are-not-durable",
 		Next:   []Step{{Text: "If XFS lacks a mount option, run", Command: "hb restart {group}"}},
-		Manual: `The flags of \fBsync_writes\fR cannot be set, or XFS was mounted before that line was added.`,
+		Manual: "The flags of `sync_writes` cannot be set, or XFS was mounted before that line was added.",
 	},
 	{
 		Kind: "file_system_damaged", Severity: Warning, Rank: 111, Traits: OwnWords | Advisory | Shared, Runbook: "a-file-system-is-damaged",
 		Causes: append([]Effect{effect(SameGroup, "storage_write_failed", "drill_failed")}, cannotStore...),
 		Next:   []Step{{Text: "The damage is in the mirror, so a failover does not help. Take a snapshot, stop the group and run fsck, as the runbook shows"}, remedy},
-		Manual: "ext4 has recorded errors, or XFS has shut down.\nNothing repairs it by itself, and \\fBhb cleanup\\fR does not end this problem.",
+		Manual: "ext4 has recorded errors, or XFS has shut down. Nothing repairs it by itself, and `hb cleanup` does not end this problem.",
 	},
 	{
 		Kind: "storage_almost_full", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "the-mirror-is-full",

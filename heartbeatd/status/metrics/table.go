@@ -19,7 +19,7 @@ var Table = []metrics.Family{
 	{Name: "heartbeat_up", Type: "gauge", Help: "1 if heartbeatd is running"},
 	{Name: "heartbeat_info", Type: "gauge", Help: "always 1; the labels give the version and the generation", Labels: []string{"version", "generation"}},
 	{Name: "heartbeat_health", Type: "gauge", Help: "1 if the cluster has this severity, which is the first word of hb mon", Labels: []string{"severity"}},
-	{Name: "heartbeat_problem", Type: "gauge", Help: "1 if the cluster has this problem; hb_mon(8) lists the kinds", Labels: []string{"severity", "kind", "subject", "node"}},
+	{Name: "heartbeat_problem", Type: "gauge", Help: "1 if the cluster has this problem; hb-status(8) lists the kinds", Labels: []string{"severity", "kind", "subject", "node"}},
 	{Name: "heartbeat_link_late_seconds", Type: "histogram", Help: "delay of heartbeats beyond the keepalive interval", Labels: []string{"node", "link"}},
 	{Name: "heartbeat_link_lost_total", Type: "counter", Help: "number of packets from a node that were lost on this link", Labels: []string{"node", "link"}},
 	{Name: "heartbeat_takeovers_total", Type: "counter", Help: "number of times that this node has taken over a group since heartbeatd started; the cause is dead, standby, monitor or failback", Labels: []string{"group", "cause"}},

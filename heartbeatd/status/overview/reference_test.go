@@ -17,7 +17,7 @@ import (
 const jsonIntro = `<!-- "make docs" generates this page. -->
 # JSON members
 
-These are the objects of the two JSON outputs. A member with a question mark can be absent. [hb(8)](man/hb.8.md) and [hb_mon(8)](man/hb_mon.8.md#json) explain the values.
+These are the objects of the two JSON outputs. A member with a question mark can be absent. [hb-status(8)](man/hb-status.8.md) and [hb-mon(8)](man/hb-mon.8.md#json) explain the values.
 `
 
 func TestGeneratedJSONReference(t *testing.T) {

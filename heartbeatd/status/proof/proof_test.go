@@ -39,7 +39,7 @@ type pair struct {
 	owners, accounts proof.Result
 	statuses         proof.Statuses
 	runs             [9]int  // by aspect
-	older            [2]bool // These nodes run 0.5.0.
+	older            [2]bool // These nodes do not announce the present proofs.
 }
 
 type node struct {

@@ -1,4 +1,4 @@
-// Package drbdguide does what docs/compat/first-mirror.md says, on two machines of package rig.
+// Package drbdguide follows tests/docs/testdata/classic/first-mirror.md on two machines of package rig.
 package drbdguide
 
 import (
@@ -62,7 +62,7 @@ func TestStartGuide(t *testing.T) {
 	}
 	install(r.A)
 	install(r.B)
-	all, err := manual.Read(filepath.Join(repo, "docs/compat/first-mirror.md"), "sh")
+	all, err := manual.Read(filepath.Join(repo, "tests/docs/testdata/classic/first-mirror.md"), "sh")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"example.org/classicha.git/tests/lab/manual"
 )
 
-// TestSnapshotGuide runs the commands of docs/how-to/snapshots.md and docs/compat/views.md. The machines have a smaller store than the guide's,
+// TestSnapshotGuide runs the commands of docs/how-to/snapshots.md and docs/compat/classic.md. The machines have a smaller store than the guide's,
 // other directories, and no systemd.
 func TestSnapshotGuide(t *testing.T) {
 	need(t, "mkfs.ext4", "restic", "qemu-img", "qemu-io", "nbdinfo", "nbdcopy")
@@ -20,7 +20,8 @@ func TestSnapshotGuide(t *testing.T) {
 	r := synced(t, rig.Options{Conf: conf("connect-int 1;", ""), Etc: map[string]string{"/etc/restic.password": "test\n"}})
 	blocks, err := manual.Read("../../../docs/how-to/snapshots.md", "sh")
 	r.Must(err)
-	more, err := manual.Read("../../../docs/compat/views.md", "sh")
+	blocks = slices.DeleteFunc(blocks, func(b manual.Block) bool { return b.Heading == "Without ssh" }) // tests/pair runs the rollback.
+	more, err := manual.Read("../../../docs/compat/classic.md", "sh")
 	r.Must(err)
 	blocks = slices.Concat(blocks[:2], more[:2], blocks[2:], more[2:]) // The backups precede the loss of the file.
 	backup := t.TempDir()

@@ -3,6 +3,8 @@ package testkit
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -17,4 +19,17 @@ func Generated(t testing.TB, file, text string) {
 	} else if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 		t.Error(err)
 	}
+}
+
+var pageName = regexp.MustCompile(`[\w.-]+\([158]\)`)
+
+// LinkPages turns each name such as ha.cf(5) into a link, if dir has that manual page.
+func LinkPages(dir, text string) string {
+	return pageName.ReplaceAllStringFunc(text, func(name string) string {
+		file := strings.NewReplacer("(", ".", ")", ".md").Replace(name)
+		if _, err := os.Stat(filepath.Join(dir, file)); err != nil {
+			return name
+		}
+		return "[" + name + "](" + file + ")"
+	})
 }

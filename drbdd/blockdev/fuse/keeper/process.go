@@ -82,5 +82,5 @@ func settle() {
 	os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0)
 	_ = flusher.Protect() // the daemon says what follows where this fails
 	_ = memlock.All()
-	memlock.Release(docs.Drbd)
+	memlock.Release(docs.Manual)
 }

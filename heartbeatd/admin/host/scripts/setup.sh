@@ -3,7 +3,7 @@
 # defines RESOURCE DEVICE DISK
 defines() {
 	{ same_file "$(drbdadm sh-ll-dev "$1")" "$3" && [ "$(drbdadm sh-dev "$1")" = "$2" ]; } ||
-		fail "drbd.conf does not define $2 on $3 as the resource $1; correct the file, or --drbd"
+		fail "drbd.conf does not define $2 on $3 as the resource $1; correct the file, or --disk"
 }
 
 hand_over() {
