@@ -123,6 +123,9 @@ func (n *Node) scan(conf *config.Config) *manifest.Manifest {
 			m.Entries = append(m.Entries, *n.content(name).Entry())
 		}
 	}
+	if len(m.Entries) > manifest.MaxEntries { // The last line of haext.cf gets the blame.
+		m.Entries = []manifest.Entry{{Path: spec.Same[len(spec.Same)-1], Kind: manifest.Unknown, Sum: samefiles.ReasonTooMany}}
+	}
 	return m
 }
 

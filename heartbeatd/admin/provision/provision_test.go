@@ -87,3 +87,15 @@ func TestALostPeerEndsTheWaitForTheMirror(t *testing.T) {
 		return err
 	}, "b")
 }
+
+func TestACopyShowsAPercentageBelow100(t *testing.T) {
+	for bytes, want := range map[int64]string{250: "25% copied", 2000: "99% copied"} {
+		var out strings.Builder
+		s := &storage.State{Facts: make([]storage.Facts, 1)}
+		s.Facts[0].Data.Demand.Bytes = 1000
+		(&Cluster{Session: &run.Session{Options: run.Options{Out: &out}}}).showCopy(s)("copied", bytes)
+		if got := strings.TrimSpace(out.String()); got != want {
+			t.Errorf("%d of 1000 bytes: got %q, want %q", bytes, got, want)
+		}
+	}
+}

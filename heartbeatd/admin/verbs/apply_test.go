@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -15,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/wire/manifest"
 )
 
 const (
@@ -685,4 +687,14 @@ func TestANewSameLineDestroysNothingForGood(t *testing.T) {
 			wantState(t, w.State(), before)
 		})
 	}
+}
+
+func TestTooManyFilesAreRefusedBeforeTheFirstStep(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		for i := range manifest.MaxEntries {
+			w.Nodes["a"].Files["/srv/site/"+strconv.Itoa(i)] = "page"
+		}
+		rewrite(w, "a", haextCF, "", "same /srv/site\n")
+		refused(t, w, "a", "apply -y", `/srv/site cannot be under "same"`)
+	})
 }
