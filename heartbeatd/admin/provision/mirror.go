@@ -93,9 +93,9 @@ func (c *Cluster) createMetadata(ctx context.Context, n int, size int64) error {
 	return c.on(n).CreateMetadata(ctx, c.mirror(), c.Job.Disk, size)
 }
 
-// AddDrbddSettings gives a host those evict-after and scrub lines of wanted for which it has none of its own. It leaves
+// AddDrbddSettings gives a host those evict-after, scrub and snapshot lines of wanted for which it has none of its own. It leaves
 // them out if the host has the kernel's DRBD. drbdd reads a scrub line when the resource comes up, but needs a
-// restart for evict-after, which is therefore left out while a resource is up.
+// restart for the others, which are therefore left out while a resource is up.
 func AddDrbddSettings(ctx context.Context, s *run.Session, node string, wanted storage.DrbddSettings) error {
 	h := s.On(node)
 	supports, err := h.Drbdd(ctx)
@@ -106,13 +106,13 @@ func AddDrbddSettings(ctx context.Context, s *run.Session, node string, wanted s
 	if err != nil {
 		return err
 	}
-	restart := supports.Eviction && len(up) == 0 && wanted.Has("evict-after")
+	restart := supports.Eviction && len(up) == 0 && (wanted.Has("evict-after") || wanted.Has("snapshot-store"))
 	err = change.EditDrbdd(ctx, s, node, func(text storage.DrbddSettings) storage.DrbddSettings {
 		for _, words := range wanted.Statements() {
 			switch {
 			case words[0] == "evict-after" && len(words) == 2 && restart:
 				text = text.WithDefault(words[1], words[0])
-			case words[0] == "scrub" && len(words) > 2 && supports.Scrub:
+			case len(words) > 2 && (words[0] == "scrub" && supports.Scrub || strings.HasPrefix(words[0], "snapshot") && restart):
 				text = text.WithDefault(strings.Join(words[2:], " "), words[:2]...)
 			}
 		}

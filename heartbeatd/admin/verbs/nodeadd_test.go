@@ -205,3 +205,13 @@ func TestTheLoginMustNotDependOnTheMirror(t *testing.T) {
 	})
 	synctest.Test(t, func(t *testing.T) { hb(t, servers(t), "a", initA+strings.Replace(initB, "=b=", "=admin@b=", 1)+initDB) })
 }
+
+func TestAReplacementGetsTheSnapshotStoreThatBackupsNeed(t *testing.T) {
+	const lines = "snapshot-store r0 /var/lib/drbdd/r0.snap 1G\nsnapshot r0 every=1h keep=48h\n"
+	inBubble(t, replacedStandby, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "a", drbddCF, "", lines)
+		hb(t, w, "a", "apply -y --without=b")
+		hb(t, w, "a", "node add b -y")
+		wantText(t, w, "b", drbddCF, lines, true)
+	})
+}

@@ -285,7 +285,7 @@ func (n *newcomer) drbddSettings(ctx context.Context) (storage.DrbddSettings, er
 	theirs, err := n.On(n.peer).ReadText(ctx, storage.DrbddSettingsFile)
 	own, ownErr := n.On(n.name).ReadText(ctx, storage.DrbddSettingsFile)
 	for _, words := range storage.DrbddSettings(theirs).Statements() {
-		if words[0] != "evict-after" && words[0] != "scrub" && !storage.DrbddSettings(own).Has(words[0]) {
+		if !slices.Contains([]string{"evict-after", "scrub", "snapshot-store", "snapshot"}, words[0]) && !storage.DrbddSettings(own).Has(words[0]) {
 			n.Printf("Warning: /etc/drbdd.cf sets %s on %s but not on %s. That file is not copied.", words[0], n.peer, n.name)
 		}
 	}
