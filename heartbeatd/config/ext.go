@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/wire/seal"
 	"example.org/classicha.git/internal/filetext"
+	"example.org/classicha.git/internal/typed"
 )
 
 // Ext is haext.cf: what this program does beyond the original. The classic
@@ -228,23 +229,22 @@ func extTime(field func(*Ext) *time.Duration, least time.Duration) func(*Ext, st
 	}
 }
 
-// parseExtTime reads a time as ha.cf has it; being ours, the file also takes s, m, h and d
-// behind a whole number.
+// parseExtTime reads a time as ha.cf has it, or one with a unit.
 func parseExtTime(v string) (time.Duration, bool) {
 	if d, ok := parseTime(v); ok {
 		return d, true
 	}
-	digits := scanDigits(v)
-	n, err := strconv.ParseUint(v[:digits], 10, 24)
-	unit := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour}[v[digits:]]
-	if err != nil || unit == 0 || time.Duration(n) > longest/unit {
-		return 0, false
-	}
-	return time.Duration(n) * unit, true
+	d, ok := typed.Time(v)
+	return d.Round(time.Millisecond), ok
 }
 
-// longest is a time that can be added to any other without an overflow.
-const longest = 100 * 365 * 24 * time.Hour
+// Time returns what ha.cf or haext.cf makes of a word that stands for a time.
+func Time(word string) (time.Duration, bool) {
+	if whole, part, ok := decimalComma(word); ok {
+		word = whole + "." + part
+	}
+	return parseExtTime(word)
+}
 
 // DefaultExt is the meaning of an absent haext.cf.
 func DefaultExt() *Ext {

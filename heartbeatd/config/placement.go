@@ -5,13 +5,15 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/internal/typed"
 )
 
 // This file is the directives of haext.cf that say when and where groups go: failback_delay,
 // wait_for_peer and prefer.
 
 // Forever is wait_for_peer forever.
-const Forever = longest
+const Forever = typed.Longest
 
 // waitForPeer reads a time, or forever.
 func waitForPeer(e *Ext, v string) string {

@@ -22,12 +22,10 @@ func (p *haParser) values(d *Directive, rest token) []token {
 	}
 	var out []token
 	for _, w := range words(rest.text, " \t", rest.col) {
-		whole, part, _ := strings.Cut(w.text, ",")
-		digits := scanDigits(part)
-		switch {
-		case digits == 0 || scanDigits(whole) != len(whole) || whole == "" || strings.Contains(part, ","):
+		switch whole, part, isDecimal := decimalComma(w.text); {
+		case !isDecimal:
 			out = append(out, words(w.text, ",", w.col)...)
-		case digits == 3 && strings.Trim(whole, "0") != "":
+		case scanDigits(part) == 3 && strings.Trim(whole, "0") != "":
 			p.fail(w, fmt.Sprintf("%s: %q could mean %s.%s or %s%s", d.Name, w.text, whole, part, whole, part), "write the value without a comma")
 			p.bad[d.Name] = true
 		default:
@@ -37,6 +35,12 @@ func (p *haParser) values(d *Directive, rest token) []token {
 		}
 	}
 	return out
+}
+
+// decimalComma divides a number that has a comma as its decimal sign. part may end with a unit.
+func decimalComma(word string) (whole, part string, ok bool) {
+	whole, part, _ = strings.Cut(word, ",")
+	return whole, part, whole != "" && scanDigits(whole) == len(whole) && scanDigits(part) > 0 && !strings.Contains(part, ",")
 }
 
 // canBeNode reports whether a machine can have that name. Our own is what it is.

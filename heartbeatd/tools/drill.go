@@ -25,6 +25,7 @@ import (
 	standbydrill "example.org/classicha.git/heartbeatd/tools/drill"
 	"example.org/classicha.git/heartbeatd/wire/message"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/typed"
 )
 
 var drillOptions = getopt.Table{
@@ -114,7 +115,7 @@ func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int 
 		case o.Long == "socket":
 			d.socket = o.Arg
 		case o.Long == "wait":
-			if d.wait, _ = time.ParseDuration(o.Arg); d.wait <= 0 {
+			if d.wait, _ = typed.Time(o.Arg); d.wait <= 0 {
 				return p.Refuse("--wait: %q is not a valid duration; use a value such as 30s or 5m", o.Arg)
 			}
 		case d.ask != nil || d.port != "":

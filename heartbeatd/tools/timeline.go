@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/status/timeline"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/typed"
 )
 
 var timelineOptions = getopt.Table{
@@ -157,12 +157,7 @@ func readPeers(l *Logs, c *config.Config, peers []string, person bool, stderr io
 
 // parseSince reads 2h, 3d, or a day with or without a time.
 func parseSince(s string, now time.Time) (time.Time, error) {
-	if days, ok := strings.CutSuffix(s, "d"); ok {
-		if n, err := strconv.ParseUint(days, 10, 16); err == nil {
-			return now.AddDate(0, 0, -int(n)), nil
-		}
-	}
-	if d, err := time.ParseDuration(s); err == nil && d > 0 {
+	if d, ok := typed.Time(s); ok && d > 0 {
 		return now.Add(-d), nil
 	}
 	for _, form := range []string{"2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02"} {

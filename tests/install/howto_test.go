@@ -1,6 +1,7 @@
 package install
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -93,7 +94,8 @@ var recipes = []recipe{
 func webhook(f *fresh) {
 	var received atomic.Bool
 	f.AddWebServer("192.0.2.31", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		if strings.Contains(r.FormValue("text"), "maintenance") {
+		var alert struct{ Text string }
+		if json.NewDecoder(r.Body).Decode(&alert) == nil && strings.Contains(alert.Text, "maintenance") {
 			received.Store(true)
 		}
 	}))

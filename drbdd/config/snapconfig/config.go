@@ -7,9 +7,10 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/internal/typed"
 )
 
 // WhenFull is what happens when the store has no room for a chunk.
@@ -141,8 +142,7 @@ func (s *Settings) WithStore(value string) (*Settings, error) {
 			return s, fmt.Errorf("%s is already the store of %s; give each resource its own file", c.Path, name)
 		}
 	}
-	c.Size = scaled(strings.ToUpper(words[2]), map[byte]int64{'M': 1 << 20, 'G': 1 << 30, 'T': 1 << 40}, MaxSize)
-	if c.Size < MinSize {
+	if c.Size, _ = typed.Size(words[2]); c.Size < MinSize || c.Size > MaxSize {
 		return s, fmt.Errorf("%q is not a size from 16M to 4T; write a whole number with M, G or T, such as 20G", words[2])
 	}
 	switch option := strings.Join(words[3:], ""); option {
@@ -187,12 +187,11 @@ func (s *Settings) WithSchedule(value string) (*Settings, error) {
 }
 
 func parseTime(name, text string) (time.Duration, error) {
-	const day = 86400
-	seconds := scaled(text, map[byte]int64{'s': 1, 'm': 60, 'h': 3600, 'd': day}, 3650*day)
-	if seconds == 0 {
+	d, _ := typed.Time(text)
+	if d < time.Second || d > 3650*24*time.Hour || d%time.Second != 0 {
 		return 0, fmt.Errorf("%q is not a time from 1s to 3650d; write a whole number with s, m, h or d, such as %s=12h", text, name)
 	}
-	return time.Duration(seconds) * time.Second, nil
+	return d, nil
 }
 
 func checkResource(name string) error {
@@ -200,17 +199,4 @@ func checkResource(name string) error {
 		return fmt.Errorf("%q is not the name of a resource; name one whole resource, such as r0", name)
 	}
 	return nil
-}
-
-// scaled parses a whole number with a unit. It returns 0 if the text is invalid or the value is above limit.
-func scaled(text string, units map[byte]int64, limit int64) int64 {
-	if text == "" {
-		return 0
-	}
-	unit := units[text[len(text)-1]]
-	n, err := strconv.ParseUint(text[:len(text)-1], 10, 63)
-	if err != nil || unit == 0 || int64(n) > limit/unit {
-		return 0
-	}
-	return int64(n) * unit
 }

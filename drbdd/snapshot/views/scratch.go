@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
-	"strings"
 	"sync/atomic"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/typed"
 )
 
 // Limits of a view's scratch space, in bytes.
@@ -26,11 +26,8 @@ const (
 
 // ParseScratch reads the size of a scratch space, such as 500M or 8G.
 func ParseScratch(text string) (int64, error) {
-	for suffix, unit := range map[string]int64{"M": 1 << 20, "G": 1 << 30} {
-		digits, ok := strings.CutSuffix(strings.ToUpper(text), suffix)
-		if n, err := strconv.ParseInt(digits, 10, 64); ok && err == nil && n > 0 && n <= maxScratch/unit {
-			return n * unit, nil
-		}
+	if size, ok := typed.Size(text); ok && size >= minScratch && size <= maxScratch {
+		return size, nil
 	}
 	return 0, fmt.Errorf("--scratch: %q is not a size from 1M to %dG", text, maxScratch>>30)
 }

@@ -140,14 +140,8 @@ func (k Key) same(a, b string) bool {
 
 // duration reads a time of ha.cf or haext.cf. Any other word gives 0.
 func duration(word string) time.Duration {
-	if word == "" || !strings.Contains(".0123456789", word[:1]) {
-		return 0
-	}
-	if d, err := time.ParseDuration(strings.TrimSuffix(word, "s") + "s"); err == nil && !strings.HasSuffix(word, "m") { // This is the fast path.
-		return d
-	}
-	ext, _ := config.ParseExt(config.ExtName, []byte("stonith_delay "+word))
-	return ext.StonithDelay
+	d, _ := config.Time(word)
+	return d
 }
 
 // Keep declares the present values of the settings with this name to be the operator's.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"example.org/classicha.git/internal/typed"
 )
 
 // This file chooses the timings of the heartbeats.
@@ -22,7 +24,7 @@ const (
 
 // ParseTimings reads the value of --timings.
 func ParseTimings(word string) (Timings, error) {
-	t, known := map[string]Timings{"fast": Fast, "normal": Normal, "slow": Slow}[word]
+	t, known := map[string]Timings{"fast": Fast, "normal": Normal, "slow": Slow}[typed.Keyword(word, "fast", "normal", "slow")]
 	if !known {
 		return t, fmt.Errorf("%q is not valid; use fast, normal or slow", word)
 	}

@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/typed"
 )
 
 // Node is a machine of the cluster.
@@ -194,7 +195,7 @@ func (a *Answers) SetReplication(s string) error {
 
 // SetGateway takes the address of a router that the nodes ping, or "none".
 func (a *Answers) SetGateway(s string) error {
-	if s == "none" {
+	if typed.IsNone(s) {
 		a.Gateway, a.NoGateway = netip.Addr{}, true
 		return nil
 	}
@@ -213,10 +214,11 @@ func (a *Answers) SetGateway(s string) error {
 
 // SetEncrypt takes yes or no.
 func (a *Answers) SetEncrypt(s string) error {
-	if s != "yes" && s != "no" {
+	answer := typed.Keyword(s, "yes", "no")
+	if answer == "" {
 		return fmt.Errorf("%q is neither yes nor no", s)
 	}
-	a.Encrypt, a.NoEncrypt = s == "yes", s == "no"
+	a.Encrypt, a.NoEncrypt = answer == "yes", answer == "no"
 	return nil
 }
 
@@ -237,7 +239,7 @@ func (a *Answers) AddAlert(s string) error {
 
 // SetAddress takes IP/MASK[/NIC], or "none".
 func (a *Answers) SetAddress(s string) error {
-	if s == "none" {
+	if typed.IsNone(s) {
 		a.Address, a.noAddress = "", true
 		return nil
 	}
@@ -417,19 +419,23 @@ func (a *Answers) SetName(s string) error {
 
 // SetFSType takes ext4, xfs or "".
 func (a *Answers) SetFSType(s string) error {
-	switch s {
-	case "", "ext4":
+	switch typed.Keyword(cmp.Or(s, "ext4"), "ext4", storage.XFS) {
+	case "ext4":
 		a.FSType = ""
 	case storage.XFS:
-		a.FSType = s
+		a.FSType = storage.XFS
 	default:
 		return fmt.Errorf("the file system %q cannot be created; use ext4 or xfs", s)
 	}
 	return nil
 }
 
-// SetWitness takes the name or address of a third machine, or a bucket with its options as haext.cf has them.
+// SetWitness takes the name or address of a third machine, or a bucket with its options as haext.cf has them, or "none".
 func (a *Answers) SetWitness(s string) error {
+	if typed.IsNone(s) {
+		a.Witness = ""
+		return nil
+	}
 	if config.IsBucket(s) {
 		words, err := config.BucketWords(s)
 		if err == nil {

@@ -84,7 +84,7 @@ func (a *Answers) drbdResource(settings design.Settings, secret string) string {
         al-extents 65534;             # fast random writes, but a longer resync after a crash: see drbdmeta(8)
         resync-rate 33M;
         c-max-rate 300M;
-        rs-discard-granularity 262144; # a resync discards zeroes; remove this for a preallocated file
+        rs-discard-granularity 262144; # a resync sends no zeroes
     }
     handlers { %s }
     device %s;

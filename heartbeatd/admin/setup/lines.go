@@ -37,6 +37,11 @@ func (a *Answers) Set(s string) error {
 		return err
 	}
 	l := Line{Text: strings.TrimSpace(s)}
+	if lower := strings.ToLower(l.name()); lower != l.name() {
+		if d, _ := config.Lookup(lower); d != nil {
+			l.Text = lower + l.Text[len(l.name()):]
+		}
+	}
 	d, ext := config.Lookup(l.name())
 	switch {
 	case d == nil:

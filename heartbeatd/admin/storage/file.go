@@ -2,10 +2,9 @@ package storage
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
-	"strings"
 
+	"example.org/classicha.git/internal/typed"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -24,17 +23,11 @@ type File struct {
 	Obstacle    string // This continues a sentence that begins with the path.
 }
 
-var sizeText = regexp.MustCompile(`^(?i)(\d{1,7}(?:\.\d{1,3})?) ?([MGT])(?:i?B)?$`)
-
-// ParseSize reads a size such as 10G. It rounds down to a MiB.
+// ParseSize reads the size of a disk.
 func ParseSize(text string) (int64, error) {
 	const largest = 1 << 50
-	if m := sizeText.FindStringSubmatch(text); m != nil {
-		number, _ := strconv.ParseFloat(m[1], 64)
-		mib := number * float64(int64(1)<<(10*strings.Index("MGT", strings.ToUpper(m[2]))))
-		if mib >= smallestDisk>>20 && mib <= largest>>20 {
-			return int64(mib) << 20, nil
-		}
+	if size, ok := typed.Size(text); ok && size >= smallestDisk && size <= largest {
+		return size, nil
 	}
 	return 0, fmt.Errorf("%q is not a size from 32M to 1024T; write a number with M, G or T, such as 10G", text)
 }

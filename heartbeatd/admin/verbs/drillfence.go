@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/fencing/fencer"
 	"example.org/classicha.git/heartbeatd/status/overview"
+	"example.org/classicha.git/internal/typed"
 )
 
 // fenceDrill is one run of hb drill --fence.
@@ -56,7 +57,7 @@ func runFenceDrill(ctx context.Context, c *call) error {
 }
 
 func (d *fenceDrill) checkOptions() error {
-	d.wait, _ = time.ParseDuration(cmp.Or(d.value("wait"), "1m"))
+	d.wait, _ = typed.Time(cmp.Or(d.value("wait"), "1m"))
 	switch {
 	case !d.has("fence"):
 		return usageError("--active needs --fence")

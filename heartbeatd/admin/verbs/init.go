@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
+	"example.org/classicha.git/internal/typed"
 )
 
 // initVerb leads to Program.Init, because hb_init has its own options and exit codes.
@@ -186,6 +187,8 @@ func (i *initializing) readOptions(args []string) error {
 		return usageError(`unexpected argument; if a fence password contains a space, quote it twice, as in --fence='...,password="a b"'`)
 	case len(words) > 0 && i.has("witness") && strings.Contains(words[0], "="):
 		return usageError(`unexpected argument; quote a bucket together with its options, as in --witness='s3://BUCKET/PREFIX endpoint=URL secrets=/PATH'`)
+	case len(words) > 0 && i.has("size") && isSizeUnit(words[0]):
+		return usageError("unexpected argument %q; write the size without a space, as in --size=10%[1]s", words[0])
 	case len(words) > 0:
 		return usageError("unexpected argument %q; name a node with --node=%[1]s=ADDRESS, or a service with --service=%[1]s", words[0])
 	case i.source != "" && len(i.given) > 0:
@@ -194,6 +197,11 @@ func (i *initializing) readOptions(args []string) error {
 		return usageError("--apply sets up a new cluster in %s, and cannot be combined with --join or -d", i.Dir)
 	}
 	return nil
+}
+
+func isSizeUnit(word string) bool {
+	_, ok := typed.Size("1 " + word)
+	return ok
 }
 
 // releasedAbbreviations keeps the meaning of abbreviations that later options have made ambiguous.

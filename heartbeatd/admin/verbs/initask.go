@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/setup"
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/internal/redact"
+	"example.org/classicha.git/internal/typed"
 )
 
 // This file has the questions of hb init. If a setup fails, its answers are stored, so that the next dialogue can offer them.
@@ -37,8 +38,8 @@ func (i *initializing) prompt(ctx context.Context, a *setup.Answers, question, p
 			i.Printf("")
 			return errEnded
 		}
-		if line = cmp.Or(strings.TrimSpace(line), preset); line == "none" && optional {
-			i.remember(question, line)
+		if line = cmp.Or(strings.TrimSpace(line), preset); typed.IsNone(line) && optional {
+			i.remember(question, typed.None)
 			return nil
 		}
 		err := take(line)

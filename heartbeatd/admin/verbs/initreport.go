@@ -89,7 +89,11 @@ func (i *initializing) summarize(ctx context.Context, job *storage.Job) {
 
 // diskWarning says what the manual steps would destroy. It examines the disk only if this machine is one of the nodes.
 func (i *initializing) diskWarning(ctx context.Context, job *storage.Job) (text string, disk storage.Disk) {
-	text = fmt.Sprintf("WARNING: these commands ERASE %s on both nodes. First run \"lsblk -f %[1]s\" on each node, and make sure that the disk is unused and holds nothing that you need.", job.Disk)
+	examine := "lsblk -f"
+	if !strings.HasPrefix(job.Disk, "/dev/") {
+		examine = "ls -l"
+	}
+	text = fmt.Sprintf("WARNING: these commands ERASE %s on both nodes. First run \"%s %[1]s\" on each node, and make sure that the disk is unused and holds nothing that you need.", job.Disk, examine)
 	host := i.Here.Env().Hostname
 	if !slices.Contains(job.Names(), i.Local) {
 		return text, disk

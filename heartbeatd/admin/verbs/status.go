@@ -33,8 +33,8 @@ problems, and hb-mon(8) has a check for monitoring systems. An interrupted verb 
 To get the status as a web page, add a line such as "metrics 9664" to haext.cf, and run "hb apply".
 
 The JSON object has the members severity, headline, node, time, groups, problems, nodes and mirrors, and may have witness,
-backups, fence_drills, watchdog_drills, ping_nodes and notes. The state of a group is up, starting, recovering, stopping, stopped (on purpose), unknown, unreachable, suspended, failing,
-down or "running twice". A running group has the list proofs.
+backups, fence_drills, watchdog_drills, ping_nodes and notes. The state of a group is one of these, from the worst to the best: ` + strings.Join(overview.GroupStates(), ", ") + ` (on purpose).
+A running group has the list proofs.
 Each problem has a severity, a kind, a subject, a text, its anchor in the runbook, and the lists next and effects.
 A next step has a text, and may have a command and the node on which that runs.
 The text of a next step can be a condition for its command, so do not run the command automatically.`,

@@ -39,6 +39,10 @@ func Main(args []string, conf, varlib string, stderr io.Writer) int {
 		_, _ = fmt.Fprint(stderr, usage)
 		return 2
 	}
+	if _, port, err := net.SplitHostPort(addr); err != nil || !isPort(port) {
+		_, _ = fmt.Fprintf(stderr, "heartbeatd: %q is not a valid [ADDRESS:]PORT; write 6940, 192.0.2.3:6940 or [2001:db8::3]:6940\n", addr)
+		return 2
+	}
 	s, err := newServer(conf, varlib, dir)
 	if err != nil {
 		_, _ = fmt.Fprintf(stderr, "heartbeatd: --dir: %v; name the directory that has CLUSTER.authkeys\n", err)
@@ -77,6 +81,11 @@ func Main(args []string, conf, varlib string, stderr io.Writer) int {
 		return 1
 	}
 	return 0
+}
+
+func isPort(text string) bool {
+	_, err := net.DefaultResolver.LookupPort(context.Background(), "udp", text)
+	return err == nil
 }
 
 // parseArguments returns an empty dir without --dir.

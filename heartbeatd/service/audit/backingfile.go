@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unsafe"
 
+	"al.essio.dev/pkg/shellescape"
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -54,7 +55,7 @@ func (a *audit) checkBackingFile(m mirror, disk string) {
 	case slices.Contains([]uint32{unix.BTRFS_SUPER_MAGIC, unix.BCACHEFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC, zfs}, uint32(fs.Type)): //nolint:gosec // The magic numbers have 32 bits.
 		warn("is on a file system that needs space to overwrite it", `move the mirror to ext4 or XFS with "hb disk replace"`)
 	case holes > 0:
-		warn("is sparse and lacks "+wording.Size(holes), fmt.Sprintf("run there: fallocate -l %d %s; systemctl restart drbdd", st.Size, file))
+		warn("is sparse and lacks "+wording.Size(holes), fmt.Sprintf("run there: fallocate -l %d %s; systemctl restart drbdd", st.Size, shellescape.Quote(file)))
 	case sharesBlocks(a.Root + file):
 		warn("shares blocks with a copy", "delete that copy; cp makes such a reflink by default")
 	}

@@ -51,6 +51,9 @@ const (
 // states lists the states of a group, the most alarming first.
 var states = []string{stateTwice, stateDown, stateFailing, stateSuspended, stateRecovering, stateUnreached, stateUnknown, stateStopping, stateStarting, stateUp, stateStopped}
 
+// GroupStates returns the states that a group can have, the worst first.
+func GroupStates() []string { return slices.Clone(states) }
+
 var stateSeverities = map[string]string{
 	stateTwice: health.Critical, stateDown: health.Critical, stateFailing: health.Critical, stateSuspended: health.Critical,
 	stateRecovering: health.Warning, stateUnreached: health.Warning, stateUnknown: health.Warning, stateStopping: health.Busy, stateStarting: health.Busy, stateUp: health.OK,

@@ -9,6 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/quorum"
+	"example.org/classicha.git/internal/typed"
 )
 
 // Event is something that a person wants to see happen.
@@ -63,7 +64,7 @@ func (w *World) parseOne(words []string) (e Event, rest []string, err error) {
 			return e, nil, fmt.Errorf("wait: the duration is missing; try wait 1m")
 		}
 		e.verb = "wait"
-		if e.wait, err = time.ParseDuration(words[1]); err != nil || e.wait <= 0 || e.wait > patience {
+		if e.wait, _ = typed.Time(words[1]); e.wait <= 0 || e.wait > patience {
 			return e, nil, fmt.Errorf("wait: %q is not a valid duration of up to %s; use a value such as 30s or 10m", words[1], patience)
 		}
 		return e, words[2:], nil
