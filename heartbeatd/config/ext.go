@@ -10,7 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/wire/seal"
 	"example.org/classicha.git/internal/filetext"
-	"example.org/classicha.git/internal/typed"
+	"example.org/classicha.git/internal/filetext/typed"
 )
 
 // Ext is haext.cf: what this program does beyond the original. The classic

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/internal/typed"
+	"example.org/classicha.git/internal/filetext/typed"
 )
 
 // This file is the directives of haext.cf that say when and where groups go: failback_delay,

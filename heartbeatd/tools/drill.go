@@ -24,8 +24,8 @@ import (
 	"example.org/classicha.git/heartbeatd/status/proof"
 	standbydrill "example.org/classicha.git/heartbeatd/tools/drill"
 	"example.org/classicha.git/heartbeatd/wire/message"
+	"example.org/classicha.git/internal/filetext/typed"
 	"example.org/classicha.git/internal/getopt"
-	"example.org/classicha.git/internal/typed"
 )
 
 var drillOptions = getopt.Table{

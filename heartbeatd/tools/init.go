@@ -11,10 +11,15 @@ import (
 func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer) int {
 	network := host.Open(dir, isPerson(stdin))
 	defer network.Close()
-	return verbs.Program{Dir: dir, Network: network, In: stdin, Out: stdout, Err: stderr}.Init(args, func(dir string, peers []string) int {
+	return verbs.Program{Dir: dir, Network: network, In: stdin, Out: stdout, Err: stderr}.Init(args, InitChecker(stdin, stdout, stderr))
+}
+
+// InitChecker returns hb_check for the end of hb init.
+func InitChecker(stdin io.Reader, stdout, stderr io.Writer) verbs.Checker {
+	return func(dir string, peers []string) int {
 		if len(peers) == 0 {
 			return Check(dir, stdout, stderr)
 		}
 		return Check(dir, stdout, stderr, Peers(dir, peers, false, isPerson(stdin)))
-	})
+	}
 }

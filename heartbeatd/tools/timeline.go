@@ -16,8 +16,8 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/remote"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/status/timeline"
+	"example.org/classicha.git/internal/filetext/typed"
 	"example.org/classicha.git/internal/getopt"
-	"example.org/classicha.git/internal/typed"
 )
 
 var timelineOptions = getopt.Table{

@@ -21,7 +21,7 @@ var pure = []string{
 	"heartbeatd/cluster/plan", "heartbeatd/cluster/model",
 	"heartbeatd/cluster/problem", "heartbeatd/admin/design", "heartbeatd/admin/files", "heartbeatd/status/proof",
 	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/size", "drbdd/replica/internal/actlog", "drbdd/replica/internal/currency", "drbdd/replica/internal/invariants", "drbdd/replica/internal/lag", "drbdd/replica/internal/metastore", "drbdd/replica/internal/pace", "drbdd/replica/internal/rangelock", "drbdd/replica/internal/sched", "drbdd/replica/internal/sumcache", "drbdd/metadata/chunksum", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "drbdd/config",
-	"internal/filetext", "internal/metrics", "internal/random", "internal/redact", "internal/sim", "internal/typed", "internal/wording",
+	"internal/filetext", "internal/metrics", "internal/random", "internal/redact", "internal/sim", "internal/filetext/typed", "internal/wording",
 }
 
 // allowed is every import a pure package may have, besides pure packages of ours.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/internal/typed"
+	"example.org/classicha.git/internal/filetext/typed"
 )
 
 // WhenFull is what happens when the store has no room for a chunk.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.org/classicha.git/internal/typed"
+	"example.org/classicha.git/internal/filetext/typed"
 )
 
 // Limits of a view's scratch space, in bytes.

@@ -264,7 +264,7 @@ func (c *Change) Show() {
 		}
 	}
 	for _, d := range order {
-		c.s.Printf("%s on %s:\n%s", shown(c.s.Dir, []string{d.name})[0], List(nodes[d]), strings.TrimRight(d.lines, "\n"))
+		showDiff(c.s, shown(c.s.Dir, []string{d.name})[0], nodes[d], d.lines)
 	}
 	for _, text := range c.effects {
 		c.s.Printf("%s", text)
@@ -274,8 +274,20 @@ func (c *Change) Show() {
 // Show prints how a verb is going to edit the files, if they cannot be checked before its first steps have run.
 func Show(s *run.Session, old, next files.Set) {
 	for _, name := range changedNames(old, next) {
-		s.Printf("%s:\n%s", name, strings.TrimRight(describe(name, old[name], next[name]), "\n"))
+		showDiff(s, name, nil, describe(name, old[name], next[name]))
 	}
+}
+
+func showDiff(s *run.Session, file string, nodes []string, lines string) {
+	d, title := run.FileDiff{File: file, Nodes: nodes}, file
+	for line := range strings.Lines(lines) {
+		d.Lines = append(d.Lines, strings.TrimSpace(line))
+	}
+	if len(nodes) > 0 {
+		title += " on " + List(nodes)
+	}
+	s.Record.NoteDiff(d)
+	s.Printf("%s:\n%s", title, strings.TrimRight(lines, "\n"))
 }
 
 // List returns names as they stand in a sentence.

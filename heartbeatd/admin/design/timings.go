@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"example.org/classicha.git/internal/typed"
+	"example.org/classicha.git/internal/filetext/typed"
 )
 
 // This file chooses the timings of the heartbeats.

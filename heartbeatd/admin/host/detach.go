@@ -93,16 +93,8 @@ func usedOn(mounts []string, link string) (path string, on bool) {
 // handOver gives an output file to a process that may be killed, and writes to that one instead. Any other file is
 // replaced by /dev/null. wait returns when the output has been written.
 func handOver(fd int) (wait func(), err error) {
-	discard := func() error {
-		null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
-		if err != nil {
-			return err
-		}
-		defer func() { _ = null.Close() }()
-		return unix.Dup3(int(null.Fd()), fd, 0)
-	}
 	if fd != unix.Stdout && fd != unix.Stderr {
-		return func() {}, discard()
+		return func() {}, toNull(fd)
 	}
 	duplicate, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
@@ -121,7 +113,7 @@ func handOver(fd int) (wait func(), err error) {
 		return nil, err
 	}
 	return func() {
-		_ = discard()
+		_ = toNull(fd)
 		timer := time.AfterFunc(5*time.Second, func() { _ = cat.Process.Kill() })
 		_ = cat.Wait()
 		timer.Stop()

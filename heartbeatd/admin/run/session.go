@@ -31,6 +31,7 @@ type Options struct {
 	Preview  bool
 	Yes      bool
 	Without  []string // These hosts are not contacted.
+	Record   *Record
 	In       io.Reader
 	Out      io.Writer
 }

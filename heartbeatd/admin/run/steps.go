@@ -58,10 +58,12 @@ func (o Options) Interactive() bool { return o.Terminal || host.IsTerminal(o.In)
 // Announce is Do for a verb that has one step, and that a script may call without -y. The caller carries the step out.
 func (s *Session) Announce(ctx context.Context, step string) error {
 	if !s.Preview && !s.Interactive() {
-		return nil
+		s.Record.NotePlan(Step{Text: step})
+	} else if err := s.Propose(ctx, []Step{{Text: step}}); err != nil {
+		return err
 	}
-	s.Printf("Plan:\n%3d. %s", 1, step)
-	return s.confirm(ctx)
+	s.Record.NoteStep(step)
+	return nil
 }
 
 // Do shows the steps, asks, and carries them out.
@@ -80,6 +82,7 @@ func (s *Session) Do(ctx context.Context, steps []Step) error {
 
 // Propose shows the steps, and fails unless the operator agrees to them.
 func (s *Session) Propose(ctx context.Context, steps []Step) error {
+	s.Record.NotePlan(steps...)
 	s.Printf("Plan:")
 	for i, step := range steps {
 		s.Printf("%3d. %s", s.steps+i+1, step.Text)
@@ -91,12 +94,14 @@ func (s *Session) Propose(ctx context.Context, steps []Step) error {
 func (s *Session) Perform(ctx context.Context, steps []Step) error {
 	for _, step := range steps {
 		s.steps++
+		s.Record.NoteStep(step.Text)
 		s.Printf("[%d] %s", s.steps, step.Text)
 		if err := s.perform(ctx, step); errors.Is(err, host.ErrCut) && !strings.Contains(err.Error(), "\n") {
 			return fmt.Errorf("%w\nThe steps before step %d are done. Repeat the command when that host is back", err, s.steps)
 		} else if err != nil {
 			return err
 		}
+		s.Record.NoteDone()
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/catalog/services"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/internal/typed"
+	"example.org/classicha.git/internal/filetext/typed"
 )
 
 // Node is a machine of the cluster.

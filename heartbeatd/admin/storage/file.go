@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"example.org/classicha.git/internal/typed"
+	"example.org/classicha.git/internal/filetext/typed"
 	"example.org/classicha.git/internal/wording"
 )
 

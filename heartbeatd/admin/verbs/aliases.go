@@ -181,7 +181,7 @@ func (p Program) alias(ctx context.Context, v verb, args []string) error {
 		}
 		return nil
 	}
-	if !p.Terminal && !v.usesConventions(args) {
+	if onlyChecks := v.Confirmed != ""; !p.Terminal && !v.usesConventions(args) && (p.record == nil || onlyChecks) {
 		return command(args)
 	}
 	c, o, err := p.parse(v, args)
@@ -190,7 +190,7 @@ func (p Program) alias(ctx context.Context, v verb, args []string) error {
 	}
 	c.Session = run.New(p.Network, p.Dir, o)
 	plan := ""
-	if c.Preview || c.Interactive() {
+	if c.Preview || c.Interactive() || c.Record != nil {
 		plan, err = v.Plan(p, v, c)
 	}
 	if err == nil && plan != "" {

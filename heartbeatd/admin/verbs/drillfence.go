@@ -15,7 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/fencing/fencer"
 	"example.org/classicha.git/heartbeatd/status/overview"
-	"example.org/classicha.git/internal/typed"
+	"example.org/classicha.git/internal/filetext/typed"
 )
 
 // fenceDrill is one run of hb drill --fence.

@@ -9,7 +9,7 @@ import (
 
 const introduction = `Run hb on any node, as root or from an account with sudo. It reaches the other nodes with ssh.
 A verb that changes something shows its plan and asks; -n only shows the plan, and -y does not ask.
-If a verb is interrupted, run it again.`
+If a verb is interrupted, run it again. For scripts, each verb has --json and --detailed-exitcode.`
 
 // wrap fills the paragraphs of a text to 79 columns, and leaves indented ones as they are.
 func wrap(text string) string {
@@ -32,7 +32,7 @@ func wrap(text string) string {
 }
 
 func (v verb) help() string {
-	return "usage: " + v.usage() + " [OPTION...]\n\n" + wrap(v.Details) + "\n" + v.allOptions().Help(26)
+	return "usage: " + v.usage() + " [OPTION...]\n\n" + wrap(v.Details) + "\n" + v.shownOptions().Help(26)
 }
 
 func shortIndex() string {

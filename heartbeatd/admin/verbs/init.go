@@ -14,9 +14,9 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/admin/setup"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/filetext/typed"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
-	"example.org/classicha.git/internal/typed"
 )
 
 // initVerb leads to Program.Init, because hb_init has its own options and exit codes.
@@ -137,7 +137,7 @@ func (p Program) Init(args []string, check Checker) int {
 }
 
 func (p Program) parseInit(args []string, check Checker) (*initializing, error) {
-	s := run.New(p.Network, p.Dir, run.Options{Title: "hb init", Terminal: p.Terminal, In: p.In, Out: p.Out})
+	s := run.New(p.Network, p.Dir, run.Options{Title: "hb init", Terminal: p.Terminal, Record: p.record, In: p.In, Out: p.Out})
 	i := &initializing{call: &call{Session: s}, site: s.Here.Surroundings(), check: check, stderr: p.Err, target: p.Dir}
 	return i, i.readOptions(args)
 }

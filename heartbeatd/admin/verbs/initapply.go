@@ -177,6 +177,7 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 }
 
 func (i *initializing) showSteps(s *storage.State, steps []storage.Step) {
+	i.Record.NotePlan(provision.Steps(steps, nil)...)
 	i.Printf("Remaining steps:")
 	for n, step := range provision.Steps(steps, nil) {
 		i.Printf("%3d. %s", n+1, step.Text)

@@ -13,8 +13,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/admin/setup"
 	"example.org/classicha.git/heartbeatd/admin/storage"
+	"example.org/classicha.git/internal/filetext/typed"
 	"example.org/classicha.git/internal/redact"
-	"example.org/classicha.git/internal/typed"
 )
 
 // This file has the questions of hb init. If a setup fails, its answers are stored, so that the next dialogue can offer them.

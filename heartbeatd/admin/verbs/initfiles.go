@@ -95,6 +95,7 @@ func (i *initializing) put(ctx context.Context, list initFiles, nodes []string, 
 			return err
 		}
 	}
+	i.Record.NoteStep("Write the configuration files.")
 	if err := i.writeFiles(ctx, list, closed); err != nil {
 		return err
 	}

@@ -26,9 +26,14 @@ type Program struct {
 	Commands map[string]func(args []string) int
 	// PlanSwitchover says what hb_standby or hb_takeover would do.
 	PlanSwitchover func(command string, args []string, stderr io.Writer) (string, error)
-	Terminal       bool // An operator can be asked.
-	In             io.Reader
-	Out, Err       io.Writer
+	Check          Checker
+	// Capture collects what is written to Out and Err, until stop is called.
+	Capture  func() (stop func() (stdout, stderr string), err error)
+	Terminal bool // An operator can be asked.
+	In       io.Reader
+	Out, Err io.Writer
+
+	record *run.Record
 }
 
 // call is one use of a verb.
@@ -91,6 +96,13 @@ func (p Program) Main(args []string) int {
 	if v.Access != readsNode && !p.Network.Local().IsRoot() && !slices.Contains(rest, "--help") && !slices.Contains(rest, "-h") {
 		return p.exit("hb "+v.Name, host.WithSudo(args))
 	}
+	return p.withResult(v, rest, func(p Program, args []string) int { return p.runVerb(v, args) })
+}
+
+func (p Program) runVerb(v verb, rest []string) int {
+	if v.Name == initVerb.Name {
+		return p.Init(v.translate(rest), p.Check)
+	}
 	if v.Plan != nil {
 		return p.exit("hb "+v.Name, p.alias(context.Background(), v, rest))
 	}
@@ -139,7 +151,7 @@ func (p Program) parse(v verb, args []string) (*call, run.Options, error) {
 		return nil, run.Options{}, usageError("the usage is %q; see \"hb help %s\"", v.usage(), v.Name)
 	}
 	o := run.Options{Title: "hb " + v.Name, Command: v.repetition(c), Preview: c.has("dry-run"), Yes: c.has("yes"), Without: c.options["without"],
-		Resumes: c.has("resume"), Terminal: p.Terminal, In: p.In, Out: p.Out}
+		Resumes: c.has("resume"), Terminal: p.Terminal, Record: p.record, In: p.In, Out: p.Out}
 	if len(c.Args) > 0 && !strings.Contains(v.Operands, "COMMAND") {
 		o.Title += " " + redact.Word(c.Args[0])
 	}
@@ -211,12 +223,16 @@ func (c *call) relay(ctx context.Context, node string, args []string) error {
 		return err
 	}
 	c.expected = nil // The peer judges the result.
-	code, err := c.On(node).RunVerb(ctx, args, func(line string) { c.Printf("%s", line) })
+	show, message := func(line string) { c.Printf("%s", line) }, ""
+	if c.Record != nil {
+		args, show = slices.Insert(args, 1, "--json"), func(line string) { message += c.adopt(line) }
+	}
+	code, err := c.On(node).RunVerb(ctx, args, show)
 	if ctx.Err() != nil {
 		c.Printf("The command continues on %s.", node)
 	}
 	if err == nil && code != 0 {
-		return exitCode(code)
+		return fmt.Errorf("%s%w", strings.TrimPrefix(message, "hb "+args[0]+": "), exitCode(code))
 	}
 	return err
 }

@@ -98,7 +98,7 @@ func TestGeneratedIndex(t *testing.T) {
 	for _, v := range verbs() {
 		text = fmt.Appendf(text, "* [hb %s](%s.8.md): %s\n", v.Name, v.pageName(), v.Summary)
 	}
-	text = fmt.Appendf(text, "\n## OPTIONS\n\nEvery verb has `--help`, and every verb that changes the cluster has the other options. The verbs that take no lock lack `--without`.\n\n%s",
-		strings.TrimSuffix(markdownOptions(verb{}.allOptions()), "\n"))
+	text = fmt.Appendf(text, "\n## OPTIONS\n\nEvery verb has `--help` and `--json`, and every verb that changes the cluster has the other options. The verbs that take no lock lack `--without`.\n\n%s",
+		strings.TrimSuffix(markdownOptions(verb{}.shownOptions()), "\n"))
 	testkit.Generated(t, file, string(text)+sectionsAfter(string(page), "## OPTIONS"))
 }

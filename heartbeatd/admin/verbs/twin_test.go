@@ -28,10 +28,20 @@ func hbTo(out io.Writer, w *hosttest.World, node string, fault hosttest.Fault, l
 	}
 	err := w.Run(node, fault, func(ctx context.Context, network host.Network) error {
 		v, args, _ := lookup(strings.Fields(line))
-		if v.Name == initVerb.Name {
-			return initOn(ctx, Program{Dir: hosttest.Dir, Network: network, Out: out, Err: out}, v.translate(args))
+		runVerb := func(p Program, args []string) error {
+			if v.Name == initVerb.Name {
+				return initOn(ctx, p, v.translate(args))
+			}
+			return p.run(ctx, v, args)
 		}
-		return Program{Dir: hosttest.Dir, Network: network, Out: out, Err: out}.run(ctx, v, args)
+		p := Program{Dir: hosttest.Dir, Network: network, Out: out, Err: out}
+		if !slices.Contains(args, "--json") || v.printsOwnJSON(args) {
+			return runVerb(p, args)
+		}
+		if code := captured(p).withResult(v, args, func(p Program, args []string) int { return p.exit("hb "+v.Name, runVerb(p, args)) }); code != 0 {
+			return exitCode(code)
+		}
+		return nil
 	})
 	if errors.Is(err, exitUnseen) && err.Error() == "" { // The verb has succeeded as far as it can see.
 		return nil

@@ -109,6 +109,15 @@ func (v verb) allOptions() getopt.Table {
 	return slices.Concat(v.Options, help)
 }
 
+// shownOptions are those of the help.
+func (v verb) shownOptions() getopt.Table {
+	own := v.allOptions()
+	if v.Access == readsNode || slices.ContainsFunc(own, func(o getopt.Row) bool { return o.Name == "json" }) {
+		return own
+	}
+	return slices.Insert(own, len(own)-1, scriptOptions...)
+}
+
 func (v verb) translate(args []string) (own []string) {
 	for _, arg := range args {
 		name, _, _ := strings.Cut(arg, "=")
@@ -157,7 +166,7 @@ func Line(words []string, commands map[string]func([]string) complete.Line) (l c
 			l.Ways = append(l.Ways, v.Name+" "+way)
 		}
 	default:
-		l.Options, l.Ways = v.allOptions(), []string{v.Name + " " + strings.NewReplacer("[", "", "]", "").Replace(v.Operands)}
+		l.Options, l.Ways = v.shownOptions(), []string{v.Name + " " + strings.NewReplacer("[", "", "]", "").Replace(v.Operands)}
 	}
 	return l
 }

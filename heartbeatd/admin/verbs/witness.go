@@ -153,6 +153,10 @@ func (c *call) addWitness(ctx context.Context, value string) error {
 	if err := cmp.Or(c.refuseNodeAsWitness(ctx, conf), c.checkNodesForWitness(ctx, conf)); err != nil {
 		return err
 	}
+	if maps.Equal(current, final) && c.allUseWitness(ctx, conf.Ext.Quorum) && c.knowsLogin(ctx, conf.Ext.Quorum) && !c.IsRepetition(ctx) {
+		c.Printf("Both nodes already use this witness.")
+		return nil
+	}
 	steps, err := c.prepareWitness(ctx, conf, final[config.AuthkeysName])
 	if err != nil {
 		return err
@@ -227,6 +231,24 @@ func (c *call) awaitOnAll(text string, reason func(cluster.View) string) run.Ste
 		}
 		return nil
 	}}
+}
+
+// allUseWitness also fails while the nodes have different files, which may be the credentials of a bucket.
+func (c *call) allUseWitness(ctx context.Context, q config.QuorumLines) bool {
+	return !slices.ContainsFunc(c.Nodes, func(node string) bool {
+		v, err := c.View(ctx, node)
+		return err != nil || lacksWitness(v, q.Witness) != "" || len(v.Drift) > 0
+	})
+}
+
+// knowsLogin reports whether later verbs would reach the witness as the operand says.
+func (c *call) knowsLogin(ctx context.Context, q config.QuorumLines) bool {
+	var known string
+	if _, err := c.Recall(ctx, run.WitnessLogin, &known); err != nil {
+		return false
+	}
+	login := c.Args[0]
+	return q.HasBucket() || c.NotedByHand(ctx, q) == hasPort(login) && (!strings.Contains(login, "@") || known == login)
 }
 
 func lacksWitness(v cluster.View, name string) string {
