@@ -1,5 +1,5 @@
 // Package typed reads the sizes, times and keywords that an operator types, in options and in the files that only this
-// product has. Case does not matter. The caller checks the range, and words the error. The package is pure.
+// product has. Case matters only for minutes. The caller checks the range, and words the error. The package is pure.
 package typed
 
 import (
@@ -47,7 +47,7 @@ func Size(text string) (bytes int64, ok bool) {
 // Longest is a time that can be added to any other without an overflow.
 const Longest = 100 * 365 * 24 * time.Hour
 
-// Time reads a time with its unit, such as 500ms, 1.5s, 1h30m or 7d.
+// Time reads a time with its unit, such as 500ms, 1.5s, 1h30m or 7d. It refuses the unit M, which may mean months.
 func Time(text string) (d time.Duration, ok bool) {
 	const day = 24 * time.Hour
 	number, unit, ok := cutNumber(text)
@@ -55,7 +55,7 @@ func Time(text string) (d time.Duration, ok bool) {
 		return time.Duration(number * float64(day)), true
 	}
 	d, err := time.ParseDuration(strings.ToLower(text))
-	if !ok || err != nil || d > Longest {
+	if !ok || err != nil || d > Longest || strings.Contains(strings.ReplaceAll(text, "MS", "ms"), "M") {
 		return 0, false
 	}
 	return d, true

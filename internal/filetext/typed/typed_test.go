@@ -16,7 +16,7 @@ func TestSize(t *testing.T) {
 
 func TestTime(t *testing.T) {
 	for text, want := range map[string]time.Duration{"500ms": 500 * time.Millisecond, "1.5S": 1500 * time.Millisecond, "1h30m": 90 * time.Minute,
-		"7d": 168 * time.Hour, "0.5D": 12 * time.Hour, "": 0, "30": 0, "-1s": 0, "+1s": 0, "d": 0, "8,5s": 0, "99999d": 0, "999999h": 0} {
+		"7d": 168 * time.Hour, "0.5D": 12 * time.Hour, "": 0, "30": 0, "-1s": 0, "+1s": 0, "d": 0, "8,5s": 0, "99999d": 0, "999999h": 0, "1M": 0, "5MS": 5 * time.Millisecond} {
 		if got, ok := Time(text); got != want || ok != (want > 0) {
 			t.Errorf("%q: got %s and %t, want %s", text, got, ok, want)
 		}
