@@ -139,7 +139,7 @@ release:
 
 SITE = bin/site
 site:
-	@etc/packaging/site.sh '$(SITE)'
+	@etc/packaging/site.sh '$(SITE)' '$(VERSION)'
 
 clean:
 	rm -rf bin

@@ -1,5 +1,5 @@
 #!/bin/sh
-# site.sh DIR: the manual as static pages with a search. "make site" calls it.
+# site.sh DIR VERSION: the manual as static pages with a search. "make site" calls it.
 set -eu
 out=$(realpath -m "$1")
 fail() {
@@ -14,8 +14,7 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
 mkdir "$work/source"
 cp -R README.md docs "$work/source"
-# The hash seed decides the order of the search index.
-PYTHONHASHSEED=0 sphinx-build -q -W --keep-going -c "$work/source/docs/site" -d "$work/cache" "$work/source" "$work/site"
+VERSION=$2 sphinx-build -q -W --keep-going -c "$work/source/docs/site" -d "$work/cache" "$work/source" "$work/site"
 rm -rf "$out" "$work/site/.buildinfo"
 mkdir -p "${out%/*}"
 mv "$work/site" "$out"
