@@ -31,6 +31,11 @@ type ProofView struct {
 	Ports  []uint16  `json:"ports,omitempty"`  // The proof reachable tests these TCP ports.
 	Tested time.Time `json:"tested,omitzero"`  // The proof failover rests on the standby drill that ended at this time.
 
+	// Only the active node has these: the proof storage what its file systems hold, and the proof service when the first
+	// certificate of its ports expires.
+	Space            []SpaceView `json:"space,omitempty"`
+	CertificateUntil time.Time   `json:"certificate_until,omitzero"`
+
 	Sockets []SocketView `json:"sockets,omitempty"` // This is set for the proof failover. A standby drill must find these too.
 
 	// VersionsAgeMS is set for the proof failover on a standby. So long ago, it compared its database versions with the active node's.
@@ -138,4 +143,11 @@ func (n *Node) Serving(g int) (s Serving) {
 		s.Role, s.Hold = RoleActive, n.gate.ServingHold(g)
 	}
 	return s
+}
+
+// SpaceView is a file system as df shows it.
+type SpaceView struct {
+	Mount     string `json:"mount"`
+	Used      uint64 `json:"used_bytes"`
+	Available uint64 `json:"available_bytes"`
 }

@@ -18,3 +18,13 @@ func TestStepsOfAVerbSendNoAlert(t *testing.T) {
 		t.Errorf("a verb that hangs has sent %q", got)
 	}
 }
+
+func TestARestartOfDrbddByAVerbSendsNoAlert(t *testing.T) {
+	w := watcher{t: t, now: start, alerter: Alerter{VerbNoted: true}}
+	restarting := with(problem.Trouble{Node: "a", Kind: "mirror_io_suspended", Subject: "r0", Text: "s", Critical: true},
+		problem.Trouble{Node: "b", Kind: "mirror_replication_lost", Subject: "r1", Text: "l"})
+	w.expect("drbdd restarts", restarting)
+	if got := w.hold(20, restarting); len(got) == 0 {
+		t.Error("a mirror that does not return has sent no alert")
+	}
+}

@@ -122,6 +122,7 @@ func (t text) groups(agent func(string) string) {
 			t.resource(g, w, agent(w))
 		}
 		t.Add("heartbeat_group_info", 1, g.Key, g.Label(), g.Home)
+		t.proofs(g)
 		if g.OutageMS > 0 {
 			t.Add("heartbeat_group_outage_seconds", float64(g.OutageMS)/1000, g.Key)
 		}

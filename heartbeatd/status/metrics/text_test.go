@@ -26,7 +26,8 @@ func view() cluster.View {
 			{Name: "10.0.0.254", Type: "ping", Status: "ping", Links: []cluster.LinkView{{Name: "10.0.0.254", Status: "up"}}},
 		},
 		Groups: []cluster.GroupView{
-			{Key: "10.0.0.3", Home: "serv-a", Owner: "serv-a", State: "running", Resources: []string{"10.0.0.3", "apache2"}, OutageMS: 1300},
+			{Key: "10.0.0.3", Home: "serv-a", Owner: "serv-a", State: "running", Resources: []string{"10.0.0.3", "apache2"}, OutageMS: 1300,
+				Proofs: []cluster.ProofView{{CertificateUntil: time.Unix(1800000000, 0)}, {Space: []cluster.SpaceView{{Mount: "/srv", Used: 30, Available: 70}}}}},
 			{Key: "mysql", Home: "serv-b", Owner: "serv-a", State: "stuck", Resources: []string{"mysql"}},
 			{Key: "named", Home: "serv-b", Owner: "serv-a", State: "failed"},
 		},
@@ -104,6 +105,8 @@ func TestText(t *testing.T) {
 		{0, "heartbeat_announced", "subject db.example.org method dns group 10.0.0.3"},
 		{1700000000, "heartbeat_announce_read_timestamp_seconds", "subject 10.0.0.3 method route group 10.0.0.3"},
 		{0, "heartbeat_announce_read_timestamp_seconds", "subject db.example.org method dns group 10.0.0.3"},
+		{70, "heartbeat_filesystem_available_bytes", "name 10.0.0.3 mountpoint /srv"},
+		{1800000000, "heartbeat_certificate_expiry_timestamp_seconds", "group 10.0.0.3"},
 		{1, "heartbeat_config_drift", "file haresources node serv-b"},
 	} {
 		if got := m.Value(t, c.name, strings.Fields(c.labels)...); got != c.want {

@@ -31,7 +31,13 @@ type Certificates struct {
 
 func (c Certificates) judge(t *Tracker, p *Probe) (f finding) {
 	var first time.Time
+	if !c.Partly {
+		p.until = time.Time{}
+	}
 	for _, cert := range c.List {
+		if p.until.IsZero() || cert.Until.Before(p.until) {
+			p.until = cert.Until
+		}
 		kind, when, at := KindExpiring, "expires on", cert.Until
 		switch {
 		case t.now.Before(cert.From):

@@ -1,6 +1,7 @@
 package proof_test
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -411,5 +412,16 @@ func TestWithoutAMonitorOKNeedsTheStatus(t *testing.T) {
 	}
 	if p := classicPair("status:shop"); p.run(5) != health.OK || p.runs[proof.OfStatuses] > 0 {
 		t.Error("a resource is asked that is excluded, or that needs no status")
+	}
+}
+
+func TestTheActiveNodeShowsItsSpaceAndItsCertificate(t *testing.T) {
+	p := newPair(proof.Plan{Enabled: true}, 1)
+	until := p.now.AddDate(0, 2, 0)
+	p.certificates = proof.Certificates{List: []proof.Certificate{{Port: 443, From: p.now, Until: until.AddDate(1, 0, 0)}, {Port: 993, From: p.now, Until: until}}}
+	p.run(20)
+	text := fmt.Sprint(p.nodes[0].view.Groups[0].Proofs)
+	if !strings.Contains(text, fmt.Sprint("{/data ", gib, " ", gib, "}")) || !strings.Contains(text, until.String()) {
+		t.Error(text)
 	}
 }

@@ -41,7 +41,23 @@ func (t *Tracker) Show(now time.Time, v *cluster.View) {
 					view.Ports = slices.Compact(append(view.Ports, at.Port()))
 				}
 			}
+			t.showFigures(g, proof, &view)
 			v.Groups[g].Proofs = append(v.Groups[g].Proofs, view)
+		}
+	}
+}
+
+// showFigures adds what this node's own probes have measured.
+func (t *Tracker) showFigures(g, proof int, view *cluster.ProofView) {
+	if g >= len(t.probes) {
+		return
+	}
+	for _, p := range t.probes[g] {
+		switch {
+		case proof == storage && p.space.Outcome != NotMeasured:
+			view.Space = append(view.Space, cluster.SpaceView{Mount: p.Dir, Used: p.space.Used, Available: p.space.Available})
+		case proof == service && p.Aspect == OfCertificates:
+			view.CertificateUntil = p.until
 		}
 	}
 }

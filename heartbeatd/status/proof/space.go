@@ -80,6 +80,9 @@ func (s Space) judge(t *Tracker, p *Probe) finding {
 		t.repeat(p.Group, OfDatabases)
 	}
 	p.settings = s.Settings
+	if s.Outcome == Measured || s.Outcome == NoSpace {
+		p.space = s
+	}
 	if s.Errors > 0 && !t.excludesDamage(p.Dir) {
 		p.damage = finding{kind: KindDamaged, text: fmt.Sprintf("the file system %s is damaged and needs fsck: ext4 has recorded %s in it", p.Dir, wording.Count(s.Errors, "error", "errors"))}
 	} else if s.Outcome != Frozen && s.Outcome != Slow {

@@ -67,8 +67,10 @@ type Probe struct {
 	ports     []netip.AddrPort
 	queues    map[netip.AddrPort]int
 	settings  uint32
-	sockets   uint32  // This is Listeners.Stamp.
-	damage    finding // It comes on top of any other finding about a file system.
+	space     Space     // This is the last result with figures.
+	until     time.Time // The first certificate expires then.
+	sockets   uint32    // This is Listeners.Stamp.
+	damage    finding   // It comes on top of any other finding about a file system.
 	listening socketMemory
 	owners    string
 	routes    Routes
