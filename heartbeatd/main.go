@@ -85,8 +85,9 @@ func init() {
 		network := host.Open(dir, screen.IsTerminal(os.Stdin))
 		defer network.Close()
 		return verbs.Program{Dir: dir, Network: network, Commands: commands, PlanSwitchover: tools.PlanSwitchover,
-			Check: tools.InitChecker(os.Stdin, os.Stdout, os.Stderr), Capture: host.Capture,
-			Terminal: screen.IsTerminal(os.Stdin), In: os.Stdin, Out: os.Stdout, Err: os.Stderr}.Main(args)
+			Check: tools.InitChecker(os.Stdin, os.Stdout, os.Stderr), Capture: host.Capture, HasLimitedSudo: host.HasLimitedSudo,
+			TimelineNeedsRoot: func(args []string) bool { return tools.TimelineNeedsRoot(args, daemon.DefaultPaths().State) },
+			Terminal:          screen.IsTerminal(os.Stdin), In: os.Stdin, Out: os.Stdout, Err: os.Stderr}.Main(args)
 	}
 }
 

@@ -87,7 +87,8 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	})
 	d.backups = backups.New(backups.Deps{
 		Conf: d.conf, StateDir: p.State, Loop: d.loop, Files: d.files, Log: log, Secrets: d.secrets,
-		View: d.status.Load, ReadMirrors: d.viewAfterRefresh, RestartsInPlace: d.restartsInPlace,
+		Record: func(line string) { d.record.Note("heartbeat", line) },
+		View:   d.status.Load, ReadMirrors: d.viewAfterRefresh, RestartsInPlace: d.restartsInPlace,
 		Host: func() job.Host {
 			return job.Host{Env: childEnv(d.conf, p), Start: d.launcher.Program, Clean: d.cleanOutput}
 		},

@@ -3,10 +3,12 @@ package daemon
 import (
 	"bytes"
 	"encoding/json"
+	"os"
 	"sync/atomic"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/node/state"
 	"example.org/classicha.git/heartbeatd/status/timeline"
 	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/writer"
@@ -54,7 +56,8 @@ type recordLine struct {
 // openRecord goes on with the record at path. warn hears once of each time in which it cannot be written.
 func openRecord(path, host string, warn func(format string, args ...any)) *recordKeeper {
 	k := &recordKeeper{lines: make(chan recordLine, maxWaiting), end: make(chan struct{}), done: make(chan struct{}), path: path, host: host, warn: warn}
-	k.file = &writer.Log{Path: path, Mode: 0o600, RotateAt: maxSize} // arguments of scripts may be secret
+	// Members of haclient may read it, as they may read the status. Its lines are redacted in the same way.
+	k.file = &writer.Log{Path: path, Mode: 0o640, Owner: &writer.Owner{UID: -1, GID: state.ClusterIDs().GID}, RotateAt: maxSize}
 	go k.run()
 	return k
 }
@@ -131,6 +134,9 @@ func (k *recordKeeper) reportDropped() {
 // resume finds the number that the run before has given last.
 func (k *recordKeeper) resume() {
 	for _, path := range []string{k.path + ".1", k.path} {
+		if os.Chown(path, -1, k.file.Owner.GID) == nil { // 0.6.0 gave it to root alone.
+			_ = os.Chmod(path, k.file.Mode)
+		}
 		data, _ := infile.Read(path, infile.State) // without a past the count begins
 		k.torn = len(data) > 0 && data[len(data)-1] != '\n'
 		for l := range bytes.Lines(data) {

@@ -29,12 +29,12 @@ func TestHbTimeline(t *testing.T) {
 		return out.String(), errs.String()
 	}
 	want := names.Replace("  2  Dec 23 06:27:02  node2 sent no heartbeats: node1 declared it dead\n")[3:]
-	if out, errs := timeline(0, "-s", "2d"); errs != "" || !strings.Contains(out, want) || !strings.HasSuffix(out, "These are only the events that serv-a logged; use --peer=all to include the other nodes.\n") {
+	if out, errs := timeline(0, "-s", "2d"); errs != "" || !strings.Contains(out, want) || !strings.HasSuffix(out, "These are only the events that serv-a logged; --peer=all adds the other nodes.\n") {
 		t.Errorf("the log of this machine: %s%s\nwant %s", out, errs, want)
 	}
 	other := filepath.Join(filepath.Dir(log), "the log of $(node2)")
 	write(t, other, names.Replace(text(real+"node2.log")))
-	if out, errs := timeline(0, log, other); errs != "" || !strings.Contains(out, "starts LabRsc a, LabRsc a2, LabRsc b             outage about 1.0 s") {
+	if out, errs := timeline(0, log, other); errs != "" || !strings.Contains(out, "starts LabRsc a, LabRsc a2, LabRsc b\n     outage about 1.0 s") {
 		t.Errorf("two files: %s%s", out, errs)
 	}
 	// The other machine sees the same path; it has a file system of its own only below /etc.

@@ -2,9 +2,13 @@ package tools
 
 import (
 	"bytes"
+	"encoding/json"
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/heartbeatd/status/timeline"
 )
 
 func TestTimelineOfReloadsAndCommands(t *testing.T) {
@@ -30,5 +34,24 @@ Dec 18 16:00:00 serv-a heartbeat: [1]: info: Heartbeat restart on node serv-b
 		`.*was reloaded or restarted on serv-b\n.*was stopped on serv-b\n.*is started on serv-b\n$`
 	if !regexp.MustCompile(want).Match(out.Bytes()) {
 		t.Errorf("got\n%s", &out)
+	}
+}
+
+func TestTimelineFitsATerminalAndHasJSON(t *testing.T) {
+	dir := t.TempDir()
+	log := `{"time":"2026-12-18T14:00:00Z","host":"serv-a","entity":"heartbeat","text":"command by alice: hb add --password=hunter2 web"}` + "\n"
+	for i := range 20 {
+		log += fmt.Sprintf(`{"time":"2026-12-18T14:00:01Z","host":"serv-a","entity":"heartbeat","text":"Running systemctl start service-%d"}`+"\n", i)
+	}
+	var text, object bytes.Buffer
+	HbTimeline([]string{"-"}, dir, dir, strings.NewReader(log), &text, &text)
+	HbTimeline([]string{"--json", "-"}, dir, dir, strings.NewReader(log), &object, &object)
+	if regexp.MustCompile(`.{81}|hunter2`).Match(text.Bytes()) || !strings.Contains(text.String(), "service-19") {
+		t.Errorf("got\n%s", &text)
+	}
+	var got struct{ Events []timeline.Event }
+	if err := json.Unmarshal(object.Bytes(), &got); err != nil || len(got.Events) != 1 || got.Events[0].Command.Account != "alice" ||
+		len(got.Events[0].Steps) != 20 || strings.Contains(object.String(), "hunter2") {
+		t.Errorf("%v: %s", err, &object)
 	}
 }

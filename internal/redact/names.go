@@ -24,7 +24,7 @@ var (
 	// publicEndings are names that say where a secret is or how it is used, and words that only look like an ending above.
 	publicEndings = []string{
 		"file", "path", "dir", "script", "cmd", "command", "prompt", "env", "type", "method", "timeout", "ttl", "length", "url",
-		"bypass", "compass", "monkey", "hotkey", "pubkey", "publickey", "hostkey",
+		"bypass", "proxypass", "cgipass", "wsgipass", "compass", "monkey", "hotkey", "pubkey", "publickey", "hostkey",
 	}
 	secretNames = []string{"pin", "sig", "jwt", "bearer"}
 	loginNames  = []string{"user", "username", "u", "auth", "authorization", "login", "userpwd", "proxyuser"}

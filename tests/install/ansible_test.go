@@ -1,249 +1,150 @@
 package install
 
 import (
-	"context"
-	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
+	"strconv"
 	"strings"
 	"testing"
-	"time"
 
-	"example.org/classicha.git/tests/kit/testkit"
-	"example.org/classicha.git/tests/lab"
+	"example.org/classicha.git/tests/internal/machines"
 )
 
-// playbook is that of docs/examples, with the inventory that lies beside it, and two machines that it can reach.
-type playbook struct {
-	site
-	command []string
-	printed strings.Builder // by all runs
-	client  *lab.Client     // of the service
-}
+// playbook is that of docs/examples, on the client of a site whose nodes have the services one and two.
+type playbook struct{ *fresh }
 
-func newPlaybook(t *testing.T) *playbook {
+const (
+	fileServers = `for s in one:8081 two:8082; do printf '%s\n' [Service] StateDirectory=${s%:*} "ExecStart=/usr/bin/python3 -m http.server -d /var/lib/${s%:*} ${s#*:}" \
+		[Install] WantedBy=multi-user.target >/etc/systemd/system/${s%:*}.service; done; mkdir -p /etc/one; echo first >/etc/one/conf; systemctl daemon-reload`
+	twoGroups = `heartbeatd_package: /root/heartbeatd.deb
+heartbeatd_drbdd_package: /root/drbdd.deb
+heartbeatd_fence:
+  - serv-a=fence_ipmilan:ip=203.0.113.11,username=admin,password=bmc-secret
+  - serv-b=fence_ipmilan:ip=203.0.113.12,username=admin,password=bmc-secret
+heartbeatd_added:
+  - { name: one, services: [one], vip: 192.0.2.10/24, disk: /dev/sdb, options: [--same=/etc/one] }
+  - { name: two, services: [two], vip: 192.0.2.20/24, size: 64M }
+heartbeatd_restic: sftp:root@192.0.2.101:cluster
+heartbeatd_settings: [initdead 40]
+heartbeatd_files: /root/files
+`
+)
+
+func newPlaybook(t *testing.T) playbook {
 	t.Helper()
 	needRecipes(t)
-	ansible, err := exec.LookPath("ansible-playbook")
-	if _, missing := exec.LookPath("sshd"); err != nil || missing != nil {
-		t.Skip("ansible-playbook and sshd are needed: make recipes installs them")
+	needSystemd(t)
+	image := freshImage(t, "ansible-core", "python3-apt", "restic", "curl", machines.FenceAgents(), "ipmitool")
+	p := playbook{&fresh{machines.NewSite(t, image, machines.SiteOptions{Witness: true}), t}}
+	noError(t, os.CopyFS(p.Machine("client").Path("/root/play"), os.DirFS(repo+"/docs/examples/ansible")))
+	p.upload(pack(t, "heartbeatd", "deb"), "heartbeatd.deb")
+	p.upload(pack(t, "drbdd", "deb"), "drbdd.deb")
+	for _, m := range p.Nodes() {
+		p.expect(m.Name(), fileServers, 0, "")
 	}
-	p := &playbook{site: newSite(t, []string{"python3", "python3-apt", "openssh-server"})}
-	key := filepath.Join(p.home, "key")
-	if out, err := exec.Command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	public, err := os.ReadFile(key + ".pub")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range p.both() {
-		m.Write("/root/.ssh/authorized_keys", string(public), 0o600)
-		m.must("sh", "-ec", `mkdir -p /run/sshd; grep -q ^sshd: /etc/passwd || useradd --system --home /run/sshd --shell /usr/sbin/nologin sshd
-ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/lab; /usr/sbin/sshd -f /dev/null -h /etc/ssh/lab -o "Subsystem=sftp internal-sftp"`)
-		if err := m.node.ServeName("80"); err != nil {
-			t.Fatal(err)
-		}
-	}
-	examples, err := filepath.Abs(repo + "/docs/examples/ansible")
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.command = []string{"env", "HOME=" + p.home, "LC_ALL=C.UTF-8", "ANSIBLE_HOST_KEY_CHECKING=false", "ANSIBLE_PIPELINING=true", "ANSIBLE_PRIVATE_KEY_FILE=" + key,
-		ansible, "-i", examples + "/inventory.yml", examples + "/site.yml", "--diff", "-v", "-e", `{"heartbeatd_services": ["meter"]}`}
 	return p
 }
 
-var recap = regexp.MustCompile(`(?m)^(serv-[ab]) .* changed=(\d+) `)
-
-// try plays it, and returns the output.
-func (p *playbook) try(more ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 8*time.Minute)
-	defer cancel()
-	cmd := p.control.Command(ctx, slices.Concat(p.command, more)...)
-	cmd.WaitDelay = time.Second // the connections to the machines stay open for a while
-	out, err := cmd.CombinedOutput()
-	p.printed.Write(out)
-	return out, err
+func (p playbook) upload(file, name string) {
+	data, err := os.ReadFile(file)
+	noError(p.t, err)
+	noError(p.t, os.WriteFile(p.Machine("client").Path("/root/"+name), data, 0o600))
 }
 
-// run plays it. It returns the machines on which something has changed.
-func (p *playbook) run(t *testing.T, more ...string) (changed []string) {
-	t.Helper()
-	began := time.Now()
-	out, err := p.try(more...)
-	if err != nil {
-		t.Fatalf("ansible-playbook %q: %v\n%s", more, err, out)
-	}
-	for _, m := range recap.FindAllStringSubmatch(string(out), -1) {
-		if m[2] != "0" {
-			changed = append(changed, m[1])
+var changedTasks = regexp.MustCompile(`(?m)^\S+ +: ok=\d+ +changed=(\d+) `)
+
+// run returns the number of tasks that report a change. No run may print or log a secret.
+func (p playbook) run(options, pattern string) (changed int) {
+	p.t.Helper()
+	out := p.expect("client", "cd /root/play; HOME=/root LC_ALL=C.UTF-8 ANSIBLE_HOST_KEY_CHECKING=false ANSIBLE_PIPELINING=true "+
+		"ansible-playbook -i inventory.yml site.yml -e @/root/vars.yml --diff -v </dev/null "+options, 0, pattern)
+	keys, _ := p.Machine("serv-a").Try("awk", "NF == 3 && /^[0-9]/ { printf $3; exit }", "/etc/ha.d/authkeys")
+	for _, text := range []string{out, p.Machine("serv-a").Journal(), p.Machine("serv-b").Journal()} {
+		if strings.Contains(text, "bmc-secret") || len(keys) > 20 && !strings.Contains(keys, " ") && strings.Contains(text, keys) {
+			p.t.Error("a secret was printed or logged")
 		}
 	}
-	t.Logf("ansible-playbook %q: %v, changed %q", more, time.Since(began).Round(time.Second), changed)
+	for _, m := range changedTasks.FindAllStringSubmatch(out, -1) {
+		n, _ := strconv.Atoi(m[1])
+		changed += n
+	}
 	return changed
 }
 
-// serves begins to ask the service.
-func (p *playbook) serves() {
-	p.client = p.lab.Client("192.0.2.10:80", 100*time.Millisecond, time.Second, nil)
-}
-
-// served checks how long the service was away since serves.
-func (p *playbook) served(t *testing.T, while string, atMost time.Duration) {
-	t.Helper()
-	shots := p.client.Stop()
-	var worst time.Duration
-	last := shots[0].Sent
-	for _, shot := range shots {
-		worst = max(worst, shot.Done.Sub(last))
-		if shot.OK() {
-			last = shot.Done
-		}
-	}
-	t.Logf("%s: %d requests, the longest time without an answer is %v", while, len(shots), worst)
-	if worst > atMost {
-		t.Errorf("%s the service was away for %v, want %v at most", while, worst, atMost)
+func (p playbook) changesNothing() {
+	p.t.Helper()
+	if n := p.run("", ""); n > 0 {
+		p.t.Fatalf("a repeated run has changed %d tasks", n)
 	}
 }
 
-// secret is that of the cluster. Nobody may have printed or logged it.
-func (p *playbook) secret(t *testing.T) string {
-	t.Helper()
-	keys := strings.Fields(p.a.Read("/etc/ha.d/authkeys")) // auth 1 1 sha1 SECRET
-	said := p.printed.String()
-	for _, m := range p.both() {
-		log, _ := os.ReadFile(m.node.LogPath("syslog"))
-		said += string(log)
-	}
-	if len(keys) < 5 || len(keys[4]) < 20 {
-		t.Fatalf("%q has no good secret", keys)
-	}
-	if strings.Contains(said, keys[4]) || strings.Contains(said, "of-the-vault") {
-		t.Error("a secret was printed or logged")
-	}
-	return keys[4]
+// beside calls run while a client asks a service, and fails if one of its requests does.
+func (p playbook) beside(url string, run func()) {
+	p.t.Helper()
+	p.expect("client", fmt.Sprintf(`: >/root/failures; systemd-run -q -u asker -p DefaultDependencies=no sh -c 'while sleep 0.1; do curl -fsS -m 2 -o /dev/null %s 2>>/root/failures; done'`, url), 0, "")
+	run()
+	p.expect("client", "systemctl is-active asker && systemctl stop asker && cat /root/failures", 0, "^active\n$")
 }
 
-// TestAnsible: --check changes nothing, the first run makes a cluster, the next one finds nothing to do, and new
-// settings do not touch what runs.
 func TestAnsible(t *testing.T) {
 	p := newPlaybook(t)
-	install := "heartbeatd_package=" + pack(t, "heartbeatd", "deb")
-
-	p.run(t, "--check", "-e", install)
-	p.a.Want(false, "/usr/sbin/hb_init", "/etc/ha.d")
-
-	p.run(t, "-e", install)
-	p.isCluster(t)
-	if who := p.serving(); !slices.Equal(who, []string{"serv-a"}) {
-		t.Errorf("%q has the address, want the first node", who)
+	p.expect("client", "mkdir -p /root/files/etc/one; echo first >/root/files/etc/one/conf; cat >/root/vars.yml <<'END'\n"+twoGroups+"END", 0, "")
+	p.expect("serv-b", "dpkg --purge heartbeatd drbdd", 0, "")
+	p.expect("serv-a", "systemctl enable --now one two; echo kept >/var/lib/one/file", 0, "")
+	if p.run("--check", "") == 0 {
+		t.Error("--check announces no change")
 	}
-	secret := p.secret(t)
+	p.expect("serv-b", "! command -v hb && ! ls /root/.ssh/id_ed25519", 0, "")
+	p.run("", "")
+	p.expect("serv-b", "hb status --wait", 0, "one +up.*two +up.*one: last good.*two: last good")
+	p.expect("client", "curl -fsS http://192.0.2.10:8081/file", 0, "kept")
+	p.changesNothing()
 
-	p.serves()
-	if changed := p.run(t, "-e", install); len(changed) > 0 {
-		t.Errorf("nothing was to be done, and something changed on %q\n%s", changed, p.printed.String())
-	}
-	p.run(t, "-e", install, "-e", `{"heartbeatd_settings": ["deadtime 6", "initdead 20", "monitor meter interval=7s"]}`,
-		"-e", `{"heartbeatd_authkeys": "auth 1\n1 sha1 `+secret+`\n2 sha1 of-the-vault\n"}`)
-	p.isCluster(t)
-	p.served(t, "while settings changed", time.Second)
-	if !strings.Contains(p.a.must("hb_mon", "-j"), `"DeadtimeMS":6000`) {
-		t.Error("the new deadtime does not count")
-	}
-	if !strings.HasSuffix(p.b.Read("/etc/ha.d/authkeys"), "\n2 sha1 of-the-vault\n") {
-		t.Error("the secret of the vault is not there")
-	}
-	p.secret(t)
-}
-
-// TestAnsibleRolls: an upgrade moves the services away before it restarts a machine.
-func TestAnsibleRolls(t *testing.T) {
-	p := newPlaybook(t)
-	file := pack(t, "heartbeatd", "deb")
-	p.run(t, "-e", "heartbeatd_package="+file)
-	p.isCluster(t)
-
-	next := "heartbeatd_package=" + upgrade(t, file)
-	p.serves()
-	if changed := p.run(t, "-e", next, "--check", "--limit", "serv-a"); len(changed) != 1 {
-		t.Errorf("--check announces an upgrade of %q, want serv-a", changed)
-	}
-	p.run(t, "-e", next)
-	p.isCluster(t)
-	for _, m := range p.both() {
-		if !strings.Contains(m.must("hb_mon", "-j"), `"program":"1.2.3"`) {
-			t.Errorf("%s does not run the new program", m.node.Name())
-		}
-	}
-	p.served(t, "while the program was replaced", 3*time.Second)
-	p.secret(t)
-}
-
-// TestAnsibleJoins: a new machine gets the secret of the one that serves, also if it is the first in the inventory.
-func TestAnsibleJoins(t *testing.T) {
-	p := newPlaybook(t)
-	file := pack(t, "heartbeatd", "deb")
-	p.b.CopyIn(file)
-	p.b.must("sh", "-ec", `dpkg --force-confold --install /root/heartbeatd_*.deb
-hb_init -y --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12 --vip=192.0.2.10/24/eth0 --service=meter --set="deadtime 5" --set="initdead 12"
-update-rc.d meter disable; /etc/init.d/heartbeat start`)
-	if err := testkit.Wait(time.Minute, "serv-b serves alone", func() bool { return slices.Equal(p.serving(), []string{"serv-b"}) }); err != nil {
-		t.Fatal(err)
-	}
-	secret := p.b.Read("/etc/ha.d/authkeys")
-
-	p.serves()
-	p.run(t, "-e", "heartbeatd_package="+file, "--limit", "serv-a")
-	p.isCluster(t)
-	p.served(t, "while serv-a was set up", time.Second)
-	if p.secret(t); p.a.Read("/etc/ha.d/authkeys") != secret {
-		t.Error("the new machine made a secret of its own")
-	}
-}
-
-// addFenceAgent installs an agent that reports a running node, and notes each other call in /fenced.
-func addFenceAgent(m machine) {
-	m.Write("/usr/sbin/fence_note", "#!/bin/sh\n! timeout 1 cat | grep -E '^action=(off|reboot)' || touch /fenced\n", 0o755)
-}
-
-func TestAnsibleStartsNoFencingNodeAlone(t *testing.T) {
-	p := newPlaybook(t)
-	addFenceAgent(p.a)
-	addFenceAgent(p.b)
-	options := []string{"-e", "heartbeatd_package=" + pack(t, "heartbeatd", "deb"), "-e", `{"heartbeatd_fence": ["serv-a=fence_note:ip=a", "serv-b=fence_note:ip=b"]}`}
-	p.run(t, append(options, "--limit", "serv-a")...)
-	if p.a.try("heartbeatd", "-s").Code == 0 {
-		t.Fatal("heartbeat runs before the peer is installed")
-	}
-	p.run(t, options...)
-	p.isCluster(t)
-	p.a.Want(false, "/fenced")
-	p.b.Want(false, "/fenced")
-	if changed := p.run(t, options...); len(changed) > 0 {
-		t.Errorf("a repetition has changed %q", changed)
-	}
-}
-
-func TestAnsibleInstalledFiles(t *testing.T) {
-	p := newPlaybook(t)
-	addFenceAgent(p.a)
-	install := "heartbeatd_package=" + pack(t, "heartbeatd", "deb")
-	checkInstalledFiles(t, p.a, func(settings []string, drbd string) (string, bool) {
-		if drbd != "" { // The findings of hb check must be shown without -v.
-			p.command = slices.DeleteFunc(p.command, func(arg string) bool { return arg == "-v" })
-		}
-		vars, err := json.Marshal(map[string]any{"heartbeatd_settings": settings, "heartbeatd_drbd": drbd})
-		if err != nil {
-			t.Fatal(err)
-		}
-		out, err := p.try("-e", install, "-e", string(vars), "--limit", "serv-a")
-		return string(out), err == nil
+	p.expect("client", "sed -i 's/192.0.2.20/192.0.2.21/; s/initdead 40/initdead 50/' /root/vars.yml; echo second >/root/files/etc/one/conf", 0, "")
+	const files = "cat /etc/ha.d/ha* /etc/one/conf | cksum"
+	before := p.expect("serv-a", files, 0, "")
+	p.beside("http://192.0.2.10:8081/file", func() {
+		p.run("--check", `\n\+ serv-a [^\n]*192.0.2.21/24.*\n- initdead 40\n\+ initdead 50.*\n- first\n\+ second`)
+		p.expect("serv-a", files, 0, before)
+		p.run("", "")
 	})
+	p.expect("client", "curl -fsS http://192.0.2.21:8082/ && ssh serv-b cat /etc/one/conf /etc/ha.d/ha.cf", 0, "second.*initdead 50")
+	p.changesNothing()
+}
+
+// The role takes over a cluster that its last release has built, replaces a node, and upgrades the packages.
+func TestAnsibleAfterTheLastRelease(t *testing.T) {
+	p := newPlaybook(t)
+	archive := filepath.Join(t.TempDir(), "old.tar")
+	if out, err := exec.Command("sh", "-c", `cd "$2" && git archive -o "$1" "$(sed -n 's/^RELEASED *:\{0,1\}= *//p' etc/packaging/version.mk)":docs/examples/ansible`, "sh", archive, repo).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	p.upload(archive, "old.tar")
+	p.expect("client", `cd /root; mv play new; mkdir play; tar -xf old.tar -C play; echo '{heartbeatd_package: "", heartbeatd_services: [one]}' >vars.yml`, 0, "")
+	p.run("", "")
+	p.beside("http://192.0.2.10:8081/", func() {
+		p.expect("client", `cd /root; rm -r play/roles; mv new/roles play; sed -i '/Check the cluster/,$d' play/site.yml; sed -i 's/deadtime 5/deadtime 6/' play/inventory.yml`, 0, "")
+		p.run("", `\+ deadtime 6`)
+		p.changesNothing()
+		p.expect("client", `sed -i 's/deadtime 6/deadtime 7/; s/, initdead 20//' /root/play/inventory.yml`, 0, "")
+		p.run("", "")
+		p.expect("serv-b", "grep -v '^#' /etc/ha.d/ha.cf | grep -e deadtime -e 'initdead 20'", 0, "^deadtime 7\n$")
+
+		noError(t, p.Event("serv-b is replaced"))
+		p.Machine("serv-b").AwaitBoot(t)
+		p.expect("serv-b", fileServers, 0, "")
+		p.expect("client", "ssh-keygen -R 192.0.2.12; true", 0, "")
+		p.run("--limit serv-b", "hb node add")
+		p.expect("serv-b", "hb status", 0, "up on serv-a")
+	})
+	p.upload(upgrade(t, pack(t, "heartbeatd", "deb")), "heartbeatd.deb")
+	p.run("-e heartbeatd_package=/root/heartbeatd.deb", "")
+	for _, m := range p.Nodes() {
+		p.expect(m.Name(), "hb status --wait && hb mon -j", 0, `"program":"1.2.3"`)
+	}
 }
 
 // upgrade makes the next version of the package, with another program.

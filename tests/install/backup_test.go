@@ -74,7 +74,7 @@ func backupsAroundMidnight(f *fresh) {
 	const fill = "dd if=/dev/urandom of=/var/lib/postgresql/filler bs=1M count=24 conv=notrunc,fsync"
 	backup("serv-a", earlierDay+" 23:50:00", ":", 0, "complete")
 	f.expect("serv-a", fill, 0, "")
-	f.expect("serv-b", `set -e; drbdadm wait-sync r0; systemctl stop drbdd; rm /var/lib/drbdd/r0.snap; sed -i s/256M/16M/ /etc/drbdd.cf; systemctl start drbdd
+	f.expect("serv-b", `set -e; drbdadm wait-sync r0; systemctl stop drbdd; rm /var/lib/drbdd/r0.snap; sed -i -E "s/(r0.snap) [0-9]+M/\1 16M/" /etc/drbdd.cf; systemctl start drbdd
 		drbdadm adjust r0; drbdadm wait-sync r0; drbdadm snapshot-ack r0`, 0, "")
 	backup("serv-b", earlierDay+" 23:55:00", "ssh -n serv-a "+fill, 20, "saved.*dropped")
 	f.expect("serv-b", "! /etc/backup/restic snapshots | grep 23:55:00 && ! drbdadm snapshots r0 | grep view-", 0, "")

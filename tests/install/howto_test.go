@@ -44,7 +44,6 @@ const (
 	witnessStep     = "witness#Use a third host"
 	english         = "test/upgrades#A database that sorts English"
 	postgresCluster = "postgresql#Create the cluster"
-	store           = "snapshots#Set up the store"
 )
 
 var (
@@ -61,7 +60,7 @@ var recipes = []recipe{
 		site: machines.SiteOptions{Witness: true, SpareDisks: true}, before: causeFault, afterwards: dataHasSurvived},
 	{page: "monitoring", parts: []string{prepared, database + "#Test a switchover", "test/monitoring#Load", "monitoring", "test/monitoring#Find a missing file"},
 		surroundings: webhook},
-	{page: "backup", parts: []string{prepared, database, store, "test/backup#sshd", "backup#Prepare the repository#Set up the backup#Remove old backups",
+	{page: "backup", parts: []string{prepared, database, "test/backup#sshd", "backup#Prepare the repository#Set up the backup#Get a file back#Remove old backups",
 		"test/backup#Test both nodes", "backup#Restore the whole cluster", "install#Set up ssh", "backup#Run the restore", "test/backup#Restored"},
 		before: restoreEarlierDay, afterwards: earlierDayIsRestored},
 	{page: "bucket-witness", parts: []string{prepared, database + "#Test a switchover", "witness#Use a bucket", "test/bucket"},
@@ -191,8 +190,7 @@ func TestEveryBlockHasARecipe(t *testing.T) {
 			pages[strings.Split(part, "#")[0]] = true
 		}
 	}
-	delete(pages, "install")   // TestGuide runs the rest.
-	delete(pages, "snapshots") // TestSnapshotGuide runs the rest.
+	delete(pages, "install") // TestGuide runs the rest.
 	for page := range pages {
 		for _, b := range readParts(t, page) {
 			if !slices.ContainsFunc(run, func(r manual.Block) bool { return r.Line == b.Line && r.Text() == b.Text() }) {

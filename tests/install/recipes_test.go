@@ -191,3 +191,8 @@ func checkInstalledFiles(t *testing.T, m machine, apply func(settings []string, 
 	}
 	m.must("rm", "/etc/drbd.conf", "/tmp/drbd.conf")
 }
+
+// addFenceAgent installs an agent that reports a running node, and notes each other call in /fenced.
+func addFenceAgent(m machine) {
+	m.Write("/usr/sbin/fence_note", "#!/bin/sh\n! timeout 1 cat | grep -E '^action=(off|reboot)' || touch /fenced\n", 0o755)
+}

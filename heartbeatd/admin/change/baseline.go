@@ -200,43 +200,39 @@ func (c *Change) confirmedByPeers(ctx context.Context, paths []string) ([]string
 	return paths, nil
 }
 
-// changedOnPeer returns a refusal if the copy would take back what was done on a peer. The later change counts only if
+// changedOnPeers returns the paths whose copy would take back what was done on a peer. The later change counts only if
 // the baseline does not decide that, because a chown changes the time of a file, and anything in a directory that of a removal.
-func (c *Change) changedOnPeer() error {
-	unchanged := c.saving.baseline.unchanged()
+func (c *Change) changedOnPeers() (list []dispute) {
+	unchanged, known, paths := c.saving.baseline.unchanged(), c.saving.baseline.knows(), c.servicePaths()
 	for _, n := range c.nodes {
 		p := c.services[n.name]
 		if p == nil {
 			continue
 		}
 		for _, d := range p.Differences {
-			if !slices.Contains(c.servicePaths(), d.Path) && d.Theirs != nil && (d.Ours == nil || slices.Contains(p.Newer, d.Path)) { // It has only just been listed.
-				what := "is newer"
-				if d.Ours == nil {
+			isNew := d.Theirs == nil && c.saving.baseline.Digests[manifest.Printable(d.Path)] == ""
+			edited := known(d.Path) && !c.behind(n) && !c.behind(c.nodes[0]) // If the peer's file differs from the baseline, that is an edit.
+			what := "is newer"
+			switch newer := slices.Contains(p.Newer, d.Path); {
+			case !slices.Contains(paths, d.Path): // It has only just been listed.
+				if d.Theirs == nil || d.Ours != nil && !newer {
+					continue
+				} else if d.Ours == nil {
 					what = "exists only"
 				}
-				return c.refuseOverwrite(d.Path, what, n.name)
-			}
-			isNew := d.Theirs == nil && c.saving.baseline.Digests[manifest.Printable(d.Path)] == ""
-			if isNew || unchanged(d.Path, d.Theirs) || !slices.Contains(c.servicePaths(), d.Path) {
+			case isNew || unchanged(d.Path, d.Theirs):
 				continue
-			}
-			if (c.behind(n) || !unchanged(d.Path, d.Ours)) && !slices.Contains(p.Newer, d.Path) {
+			case (c.behind(n) || !unchanged(d.Path, d.Ours)) && !newer && !edited:
 				continue
-			}
-			what := "is newer"
-			if d.Theirs == nil {
+			case d.Theirs == nil:
 				what = "was removed"
+			case edited && !unchanged(d.Path, d.Ours):
+				what = "was changed differently on " + c.s.Local + " and"
 			}
-			return c.refuseOverwrite(d.Path, what, n.name)
+			list = append(list, dispute{path: d.Path, what: manifest.Printable(d.Path) + " " + what + " on " + n.name, sides: [2]string{c.s.Local, n.name}})
 		}
 	}
-	return nil
-}
-
-func (c *Change) refuseOverwrite(name, what, peer string) error {
-	return fmt.Errorf(`%s %s on %s, so nothing was changed; run "hb apply" there, or "hb apply --overwrite" to keep the version of %s`,
-		manifest.Printable(name), what, peer, c.s.Local)
+	return list
 }
 
 // editedServices returns the files that have an edit, and the versions that they had before.

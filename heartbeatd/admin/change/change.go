@@ -60,6 +60,11 @@ type Change struct {
 	effects  []string
 	settings map[string]mirrorSettings // See settingsOf.
 
+	offered  map[string]host.Content // These files of the services are in the checkout.
+	taken    map[string]string       // By path, the operator has chosen this node's version.
+	disputes []dispute               // These are between the checkout and a node.
+	diffs    []fileDiff              // These are of the files of the services.
+
 	keysByHand bool // hb has no login on the witness.
 }
 
@@ -101,7 +106,7 @@ func settled(ctx context.Context, s *run.Session) (*survey, merged, error) {
 	}
 	m := v.merge()
 	if len(m.conflicts) > 0 {
-		return nil, m, m.conflicts[0].refusal()
+		return nil, m, refuseDisputes([]dispute{m.conflicts[0].dispute(s.Dir)})
 	}
 	for _, n := range v.nodes {
 		for name, old := range m.old[n.name] {
@@ -137,25 +142,46 @@ func Prepare(ctx context.Context, s *run.Session, set files.Set, o Options) (*Ch
 }
 
 func prepare(ctx context.Context, s *run.Session, v *survey, m merged, set files.Set, o Options) (*Change, error) {
-	current := maps.Clone(m.next[s.Local])
+	if err := v.edit(&m, s.Local, set); err != nil {
+		return nil, err
+	}
+	c := newChange(s, v, m, o)
+	return c, c.check(ctx)
+}
+
+// edit gives the local node the files of set, and makes the same edit on the peers.
+func (v *survey) edit(m *merged, local string, set files.Set) error {
+	current := maps.Clone(m.next[local])
 	for _, name := range changedNames(current, set) {
 		if _, has := set[name]; name == drbddCF && !has {
 			continue
 		}
 		if v.perNode(name) && name != drbddCF {
-			return nil, fmt.Errorf("haext.cf lists %s under per_node, so hb cannot edit it; edit it on each node, and run \"hb apply\"", name)
+			return fmt.Errorf("haext.cf lists %s under per_node, so hb cannot edit it; edit it on each node, and run \"hb apply\"", name)
 		}
 		for _, n := range v.nodes {
 			if name == drbddCF && n.setAside {
-				return nil, notInEffect(name, n)
+				return notInEffect(name, n)
 			}
 			own := m.next[n.name][name]
 			m.next[n.name][name] = adapt(name, version{current[name], set[name], v.nodes[0].devices}, version{own, own, n.devices})
 		}
-		m.next[s.Local][name] = set[name]
+		m.next[local][name] = set[name]
 	}
-	c := newChange(s, v, m, o)
-	return c, c.check(ctx)
+	return nil
+}
+
+// Propose shows, confirms and carries out an edit of the result of Current, as hb apply would.
+func Propose(ctx context.Context, s *run.Session, set files.Set) error {
+	c, err := Prepare(ctx, s, set, Options{Services: allServices})
+	if err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
+	if disputes := c.changedOnPeers(); len(disputes) > 0 {
+		return refuseDisputes(disputes)
+	}
+	c.Show()
+	return s.Do(ctx, c.Steps())
 }
 
 // Apply prepares and carries out a change within a step of a longer plan. It does nothing if the files are in effect.
@@ -251,20 +277,25 @@ func (c *Change) Show() {
 	type difference struct{ name, lines string }
 	var order []difference
 	nodes := map[difference][]string{}
+	add := func(d difference, node string) {
+		if nodes[d] = append(nodes[d], node); len(nodes[d]) == 1 {
+			order = append(order, d)
+		}
+	}
 	for _, n := range c.nodes {
 		old, next := maps.Clone(c.old[n.name]), c.next[n.name]
 		if len(c.found[n.name]) > 0 && old != nil {
 			maps.Copy(old, c.found[n.name])
 		}
 		for _, name := range changedNames(old, next) {
-			d := difference{name, describe(name, old[name], next[name])}
-			if nodes[d] = append(nodes[d], n.name); len(nodes[d]) == 1 {
-				order = append(order, d)
-			}
+			add(difference{shown(c.s.Dir, []string{name})[0], describe(name, old[name], next[name])}, n.name)
 		}
 	}
+	for _, d := range c.diffs {
+		add(difference{d.file, d.lines}, d.node)
+	}
 	for _, d := range order {
-		showDiff(c.s, shown(c.s.Dir, []string{d.name})[0], nodes[d], d.lines)
+		showDiff(c.s, d.name, nodes[d], d.lines)
 	}
 	for _, text := range c.effects {
 		c.s.Printf("%s", text)

@@ -74,7 +74,7 @@ func (c *Change) check(ctx context.Context) error {
 		}
 	}
 	for _, t := range c.tests {
-		if t.node != c.s.Local {
+		if t.node != c.s.Local || len(c.Written) > 0 { // The files are not there yet.
 			continue
 		}
 		if err := c.testService(ctx, t); err != nil {
@@ -101,7 +101,10 @@ func (c *Change) refuseMaintenance() error {
 
 // lacksFiles reports whether the node's planner could miss a script or a parameter that is still to be copied.
 func (c *Change) lacksFiles(n *node) bool {
-	return c.services[n.name] != nil && slices.ContainsFunc(c.services[n.name].Differences, func(d manifest.Difference) bool {
+	isScript := func(name string) bool {
+		return strings.HasPrefix(name, c.s.Dir+"/") || strings.Contains(name, "/systemd/")
+	}
+	return slices.ContainsFunc(c.Written, isScript) || c.services[n.name] != nil && slices.ContainsFunc(c.services[n.name].Differences, func(d manifest.Difference) bool {
 		return d.Theirs == nil || d.Ours != nil && d.Ours.Mode != d.Theirs.Mode || strings.HasPrefix(d.Path, c.s.Dir+"/")
 	})
 }

@@ -17,21 +17,32 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 )
 
-// Edits applies what the operator has edited on any node. With overwrite, the local version wins a conflict.
-func Edits(ctx context.Context, s *run.Session, overwrite, keepWarnings bool) error {
+// Request is what the operator has asked of hb apply.
+type Request struct {
+	Dir, Base    string // Dir is a checkout, or "". Base is an earlier version of it, or "".
+	Choices      []Choice
+	Overwrite    bool // The checkout, or else the local node, wins each dispute for which there is no choice.
+	KeepWarnings bool
+
+	decided map[string]string // This has a side for each path in dispute.
+}
+
+// Edits applies what the operator has edited on any node, or in a checkout.
+func Edits(ctx context.Context, s *run.Session, r Request) error {
+	if r.decided == nil {
+		r.decided = map[string]string{}
+	}
 	v, err := examine(ctx, s)
 	if err != nil {
 		return err
 	}
-	m := v.merge()
+	m, taken := v.mergeFor(s, r.decided)
 	stops := func(sets map[string]files.Set) int { return len(sets[s.Local].Find(config.ExtName, "stopped")) }
 	switch last := v.history.last(); {
-	case len(m.conflicts) > 0 && !overwrite:
-		return m.conflicts[0].refusal()
-	case last.unfinished() && len(m.edits) == 0:
+	case last.unfinished() && len(m.edits) == 0 && (len(m.conflicts) == 0 || r.Overwrite || len(r.Choices) > 0):
 		switch err := resume(ctx, s, v); {
-		case err == nil && last.Title != s.Title: // The operator may have edited a file of a service.
-			return Edits(ctx, s, overwrite, keepWarnings)
+		case err == nil && (last.Title != s.Title || r.Dir != ""): // The operator may have edited a file of a service.
+			return Edits(ctx, s, r)
 		case err != nil || last.Phase != failed:
 			return err
 		}
@@ -39,14 +50,29 @@ func Edits(ctx context.Context, s *run.Session, overwrite, keepWarnings bool) er
 	case last.unfinished() && last.Options.Prelude && stops(m.next) > stops(last.old):
 		return fmt.Errorf(`%q was interrupted, and these files would stop its group; delete its "stopped" line from haext.cf, and repeat the command`, last.Title)
 	}
-	c := newChange(s, v, m, Options{Services: allServices, KeepWarnings: keepWarnings})
+	offered, disputes, err := r.takeCheckout(ctx, s, v, &m)
+	if err != nil {
+		return err
+	}
+	for _, c := range m.conflicts {
+		disputes = append(disputes, c.dispute(s.Dir))
+	}
+	c := newChange(s, v, m, Options{Services: allServices, KeepWarnings: r.KeepWarnings})
+	c.offered, c.taken = offered, taken
 	err = c.check(ctx)
-	if refusal := c.changedOnPeer(); refusal != nil && !overwrite {
-		return refusal
+	onPeers := c.changedOnPeers()
+	err = cmp.Or(err, c.compareContents(ctx, onPeers))
+	if again, err := r.decide(ctx, s, slices.Concat(disputes, c.disputes, onPeers)); err != nil {
+		return err
+	} else if again {
+		return Edits(ctx, s, r)
 	}
 	if err != nil {
 		c.effects = nil
 		c.Show()
+		if r.Dir != "" {
+			return fmt.Errorf("%w\nNothing was changed. Correct the cause in %s, and repeat the command", err, r.Dir)
+		}
 		return fmt.Errorf("%w\nNothing was changed. Correct the cause and run \"hb apply\" again, or discard the edit with \"hb undo\"%s", err, c.unrestored())
 	}
 	c.Show()
@@ -59,6 +85,19 @@ func Edits(ctx context.Context, s *run.Session, overwrite, keepWarnings bool) er
 		return nil
 	}
 	return c.recordAsApplied(ctx)
+}
+
+// mergeFor is merge with the operator's decisions. It also returns the node that was chosen for each file of the services.
+func (v *survey) mergeFor(s *run.Session, decided map[string]string) (m merged, taken map[string]string) {
+	v.winners, taken = map[string]string{}, maps.Clone(decided)
+	for _, n := range v.nodes {
+		for name := range n.disk {
+			v.winners[name] = decided[files.Path(s.Dir, name)]
+			delete(taken, files.Path(s.Dir, name))
+		}
+	}
+	maps.DeleteFunc(taken, func(_, side string) bool { return side == Checkout })
+	return v.merge(), taken
 }
 
 // Resume finishes an interrupted change, unless the operator has edited the files since.

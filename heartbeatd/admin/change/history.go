@@ -56,6 +56,9 @@ type record struct {
 	Bound []netip.Addr `json:"bound,omitempty"` // These are the virtual IPs that the groups of those services lose, or new ones that their files name.
 	Away  []string     `json:"away,omitempty"`  // These nodes had missed a change, so their old files are not the previous version.
 
+	// Written is sorted. The change gives all nodes the version of these paths that new/services.tar has, or removes them.
+	Written []string `json:"written,omitempty"`
+
 	old, next map[string]files.Set
 	found     map[string]files.Set // These files were on disk and differed from both. They are in ID/old/NODE.found.
 }

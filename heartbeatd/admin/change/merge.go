@@ -193,6 +193,9 @@ func (v *survey) unify(m *merged, name string) {
 	if len(sources) == 0 {
 		sources = commenters
 	}
+	if i := slices.IndexFunc(sources, func(n *node) bool { return n.name == v.winners[name] }); i > 0 {
+		sources[0], sources[i] = sources[i], sources[0]
+	}
 	result := map[*node]string{}
 	for _, n := range v.nodes {
 		result[n] = v.unified(m, name, n, sources)
@@ -224,21 +227,23 @@ func (v *survey) unified(m *merged, name string, n *node, sources []*node) strin
 	return adapt(name, from, to)
 }
 
-func (c conflict) refusal() error {
-	a, b := c.nodes[0], c.nodes[1]
-	return fmt.Errorf("%s was changed differently on %s (-) and on %s (+):\n%sNothing was changed. Put both edits into one file, and run \"hb apply --overwrite\" on the node that has it",
-		c.name, a.name, b.name, describe(c.name, a.disk[c.name], withOwnLines(c.name, b.disk[c.name], a.disk[c.name])))
-}
-
 // describe returns the lines in which two versions differ.
 func describe(name, old, next string) string {
 	changes := samefiles.Changes(name, old, next)
 	if name == config.AuthkeysName && len(changes) > 0 {
 		return "    (The keys are secret and not shown.)\n"
 	}
+	return cmp.Or(listChanges(changes), "    (Only comments or spacing differ.)\n")
+}
+
+func listChanges(changes []samefiles.Change) string {
 	var b strings.Builder
 	for _, c := range changes {
-		fmt.Fprintf(&b, "  %s %s\n", map[bool]string{false: "-", true: "+"}[c.Comes], wording.OneLine(c.Text))
+		sign := "-"
+		if c.Comes {
+			sign = "+"
+		}
+		fmt.Fprintf(&b, "  %s %s\n", sign, wording.OneLine(c.Text))
 	}
-	return cmp.Or(b.String(), "    (Only comments or spacing differ.)\n")
+	return b.String()
 }

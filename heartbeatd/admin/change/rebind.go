@@ -104,8 +104,8 @@ func (c *Change) namedByService(ctx context.Context, addresses []netip.Addr) (ip
 			paths = append(paths, e.Path)
 		}
 	}
-	contents, err := c.s.Here.SaveFiles(ctx, paths)
-	for _, f := range contents {
+	contents, err := c.s.Here.SaveFiles(ctx, slices.DeleteFunc(paths, c.writes))
+	for _, f := range slices.Concat(contents, c.saving.wanted) {
 		if ip = firstNamed(string(f.Data), addresses); ip.IsValid() {
 			return ip, manifest.Printable(f.Path), nil
 		}

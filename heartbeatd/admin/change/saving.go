@@ -23,8 +23,8 @@ import (
 
 const (
 	servicesArchive = "old/services.tar" // hb undo restores this on all nodes.
-	wantedArchive   = "new/services.tar" // An undo of edits writes this.
-	servicesSuffix  = ".services"        // new/NODE.services has plain copies for the operator.
+	wantedArchive   = "new/services.tar" // An undo of edits writes this, and so does a change with record.Written.
+	servicesSuffix  = ".services"        // old/NODE.services and new/NODE.services have plain copies for the operator.
 )
 
 // saving is what a new change knows about the previous files of the services.
@@ -108,15 +108,20 @@ func (c *Change) saveServices(ctx context.Context) (map[string]string, error) {
 			return nil, onNode(n.name, err)
 		}
 		saved[n.name], texts["old/"+n.name+".tar"] = contents, pack(c.saving.beforeCommonEdits(contents), c.Saved[n.name])
+		for _, f := range contents { // The archive lacks an edit that the change discards.
+			if f.Kind == manifest.File && c.writes(f.Path) {
+				texts["old/"+n.name+servicesSuffix+f.Path] = string(f.Data)
+			}
+		}
 	}
 	previous := c.saving.beforeCommonEdits(saved[cmp.Or(c.saving.previous, c.s.Local)])
 	texts[servicesArchive] = pack(previous, c.servicePaths())
-	if c.Undoes == handEdits {
+	if c.Undoes == handEdits || len(c.Written) > 0 {
 		texts[wantedArchive] = pack(c.saving.wanted, c.servicePaths())
 	}
 	if c.Undoes == "" {
 		texts["old/"+c.s.Local+".tar"] = pack(previous, c.Saved[c.s.Local])
-		for _, f := range saved[c.s.Local] {
+		for _, f := range slices.Concat(saved[c.s.Local], c.saving.wanted) {
 			if f.Kind == manifest.File {
 				texts["new/"+c.s.Local+servicesSuffix+f.Path] = string(f.Data)
 			}

@@ -42,7 +42,7 @@ func unexamined(m *manifest.Manifest) []string {
 // notOfServices reports whether another step writes a path.
 func (c *Change) notOfServices(name string) bool {
 	_, inSet := c.next[c.s.Local][files.Name(c.s.Dir, name)]
-	return inSet || path.Base(name) == services.GuardName
+	return inSet || c.writes(name) || path.Base(name) == services.GuardName
 }
 
 func (c *Change) planServices(ctx context.Context) (err error) {
@@ -71,6 +71,9 @@ func (c *Change) planServices(ctx context.Context) (err error) {
 		if e.Sum == samefiles.ReasonTooMany && !slices.Contains(before.Roots, e.Path) && !c.Options.KeepWarnings {
 			return fmt.Errorf(`%s cannot be under "same", because %s; name a smaller directory, or put it on a mirror`, manifest.Printable(e.Path), e.Sum)
 		}
+	}
+	if err := c.planWritten(ctx); err != nil {
+		return err
 	}
 	for _, n := range c.nodes[1:] {
 		p, err := c.s.On(n.name).CompareServices(ctx, c.scan)

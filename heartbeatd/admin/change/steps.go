@@ -112,11 +112,14 @@ func (c *Change) Steps() []run.Step {
 			steps = append(steps, run.Step{Text: "Copy the files of the services to " + n.name + ".", Run: func(ctx context.Context) error { return c.copyServices(ctx, n) }})
 		}
 	}
+	if len(c.Written) > 0 {
+		steps = append(steps, run.Step{Text: "Write " + listPaths(c.Written) + " on each node.", Run: c.writeServices})
+	}
 	if paths := c.undonePaths(); c.Undoes != "" && len(paths) > 0 {
 		steps = append(steps, run.Step{Text: "Take back the changes of " + wording.OneLine(List(paths)) + ".", Run: c.undoServices})
 	}
 	for _, t := range c.tests {
-		if t.node != c.s.Local { // check has run the others.
+		if t.node != c.s.Local || len(c.Written) > 0 { // check has run the others.
 			steps = append(steps, run.Step{Text: "Let " + t.service + " test its files on " + t.node + ".", Run: func(ctx context.Context) error { return c.testService(ctx, t) }})
 		}
 	}
@@ -134,10 +137,24 @@ func (c *Change) Steps() []run.Step {
 			if c.Options.Services == allServices || c.Undoes != "" || c.scan != nil && !c.saving.pending && len(c.editedHere()) == 0 {
 				Remember(ctx, c.s, c.conf, c.scan)
 			}
+			c.noteChanged(ctx)
 			return c.advance(ctx, applied)
 		}
 	}
 	return slices.Concat([]run.Step{{Text: "Save the old and the new files on each node.", Run: c.store}}, steps)
+}
+
+// noteChanged gives the timeline the paths of the change.
+func (c *Change) noteChanged(ctx context.Context) {
+	var names []string
+	for _, n := range c.nodes {
+		names = append(names, changedNames(c.old[n.name], c.next[n.name])...)
+	}
+	var paths []string
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		paths = append(paths, files.Path(c.s.Dir, name))
+	}
+	c.s.NoteChanged(ctx, append(paths, c.ServiceFiles...))
 }
 
 // transition returns the steps from one set of files to another. Each step can be repeated.

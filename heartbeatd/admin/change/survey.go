@@ -36,6 +36,7 @@ type survey struct {
 	nodes   []*node
 	history history
 	perNode func(name string) bool
+	winners map[string]string // By file, this node's version counts in a conflict.
 }
 
 func examine(ctx context.Context, s *run.Session) (*survey, error) {

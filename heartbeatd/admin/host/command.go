@@ -27,7 +27,7 @@ type Commands interface {
 func (m *machine) RunVerb(ctx context.Context, args []string, show func(string)) (code int, err error) {
 	log := RunDir + "/output." + rand.Text()
 	err = m.follow(ctx, log, show, func() error {
-		out, err := m.call(ctx, request{function: "command.run_verb", args: append([]string{log}, args...), limit: changeTime})
+		out, err := m.call(ctx, request{function: "command.run_verb", args: append([]string{log, operatorVariable + "=" + Operator()}, args...), limit: changeTime})
 		if err == nil {
 			code, err = strconv.Atoi(strings.TrimSpace(out))
 		}

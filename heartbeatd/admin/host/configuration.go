@@ -52,6 +52,9 @@ type Configuration interface {
 // Scanner examines the files of the services on the local machine.
 type Scanner interface {
 	ScanServices(ctx context.Context, conf *config.Config) (*Scan, error)
+	// ReadTree returns what is below an operator's directory, as root would own it. Each path is relative, and a directory
+	// precedes its contents. It leaves out the entries at the top that wanted does not accept.
+	ReadTree(ctx context.Context, dir string, wanted func(name string) bool) ([]Content, error)
 }
 
 // These name the history of changes, and the file that describes one.

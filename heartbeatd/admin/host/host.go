@@ -41,6 +41,7 @@ type Host interface {
 	Mirrors
 	Standalone
 	Joining
+	Repository
 }
 
 // Local is the machine on which the verb runs.
@@ -50,6 +51,7 @@ type Local interface {
 	Copier
 	Site
 	Backups
+	Versions
 	WitnessClient
 	Scanner
 	FenceDevices

@@ -1,7 +1,6 @@
 package host
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -64,7 +63,7 @@ func (l *local) Lock(ctx context.Context, title string) (release func(), holder 
 		}
 	}
 	_ = f.Truncate(0)
-	_, _ = fmt.Fprintf(f, "%q, PID %d, started by %s at %s", title, os.Getpid(), cmp.Or(os.Getenv("SUDO_USER"), "root"), time.Now().Format(time.TimeOnly))
+	_, _ = fmt.Fprintf(f, "%q, PID %d, started by %s at %s", title, os.Getpid(), Operator(), time.Now().Format(time.TimeOnly))
 	return release, "", nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/status/timeline"
 )
 
 // Machine is what every verb needs from a host.
@@ -24,6 +25,8 @@ type Machine interface {
 	ReadText(ctx context.Context, path string) (string, error)
 	// WritePrivate replaces a file that only root can read, atomically and durably.
 	WritePrivate(ctx context.Context, path, text string) error
+	// AppendRecord adds lines to the event record, whether heartbeat runs or not.
+	AppendRecord(ctx context.Context, lines string) error
 	// LockHolder describes the verb that still has the host's lock after waiting, or returns "".
 	LockHolder(ctx context.Context, wait time.Duration) (string, error)
 	// StepRunning reports whether a request that changes the host is still running.
@@ -66,6 +69,11 @@ func (l *local) ReadText(ctx context.Context, path string) (string, error) {
 
 func (m *machine) WritePrivate(ctx context.Context, path, text string) error {
 	_, err := m.call(ctx, request{function: "machine.write_private", args: []string{path, config.StateDir}, inputs: []string{text}, changes: true})
+	return err
+}
+
+func (m *machine) AppendRecord(ctx context.Context, lines string) error {
+	_, err := m.call(ctx, request{function: "machine.append_record", args: []string{config.StateDir + "/" + timeline.RecordName}, inputs: []string{lines}})
 	return err
 }
 

@@ -2,6 +2,7 @@ package host
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,8 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"os/user"
+	"slices"
 	"syscall"
 	"time"
 
@@ -17,6 +20,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/node/ctl"
+	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/screen"
 )
 
@@ -32,7 +36,40 @@ func WithSudo(args []string) error {
 	if err != nil || selfErr != nil {
 		return errors.New("only root may run this command")
 	}
-	return syscall.Exec(sudo, append([]string{"sudo", "--preserve-env=SSH_AUTH_SOCK", self, "hb"}, args...), os.Environ())
+	command := []string{self, "hb"}
+	if link, _ := exec.LookPath("hb"); withoutLinks(link) == self { // A rule of sudo names that path.
+		command = []string{link}
+	}
+	return syscall.Exec(sudo, slices.Concat([]string{"sudo", "--preserve-env=SSH_AUTH_SOCK"}, command, args), os.Environ())
+}
+
+// operatorVariable passes the operator to a verb that continues on another node.
+const operatorVariable = "HA_OPERATOR"
+
+// Operator returns the account that has called sudo, or else the one that has logged in.
+func Operator() string {
+	id, _ := os.ReadFile("/proc/self/loginuid")
+	login, err := user.LookupId(string(id))
+	if err != nil {
+		login = &user.User{Username: "root"}
+	}
+	return cmp.Or(os.Getenv("SUDO_USER"), os.Getenv(operatorVariable), login.Username)
+}
+
+// HasLimitedSudo reports whether sudo has let an account run this process, and would not give it a shell.
+func HasLimitedSudo(ctx context.Context) bool {
+	account := os.Getenv("SUDO_USER")
+	if account == "" {
+		return false
+	}
+	_, err := proc.Output(ctx, time.Minute, "sudo", "-n", "-l", "-U", account, "/bin/sh")
+	return err != nil
+}
+
+// WorkDir returns the current directory, or "" if it is gone.
+func WorkDir() string {
+	dir, _ := os.Getwd()
+	return dir
 }
 
 // Interruptible returns a context that ends with SIGINT or SIGTERM.

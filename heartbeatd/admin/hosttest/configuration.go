@@ -135,6 +135,19 @@ func (h *twin) ScanServices(ctx context.Context, conf *config.Config) (*host.Sca
 	})
 }
 
+func (h *twin) ReadTree(ctx context.Context, dir string, wanted func(string) bool) ([]host.Content, error) {
+	return get(ctx, h, "ReadTree", func() (list []host.Content, _ error) {
+		for _, name := range sortedKeys(h.Files) {
+			if rest, below := strings.CutPrefix(name, dir+"/"); below && wanted(strings.Split(rest, "/")[0]) {
+				c := h.content(name)
+				c.Path = rest
+				list = append(list, c)
+			}
+		}
+		return list, nil
+	})
+}
+
 func (h *twin) CompareServices(ctx context.Context, scan *host.Scan) (*host.Services, error) {
 	return get(ctx, h, "CompareServices", func() (*host.Services, error) {
 		s := &host.Services{Newer: h.Touched}

@@ -128,6 +128,14 @@ func (h *twin) Lock(ctx context.Context, title string) (release func(), holder s
 
 func (h *twin) Ping(ctx context.Context) error { return h.do(ctx, "Ping", func() error { return nil }) }
 
+// AppendRecord is no request, because no verb depends on it.
+func (h *twin) AppendRecord(_ context.Context, lines string) error {
+	if h.absent == nil && !h.dead && h.Recorded != nil {
+		h.Recorded(h.Name, lines)
+	}
+	return nil
+}
+
 func (h *twin) NodeName(ctx context.Context) (string, error) {
 	return get(ctx, h, "NodeName", func() (string, error) { return h.Name, nil })
 }

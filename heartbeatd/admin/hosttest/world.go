@@ -28,6 +28,8 @@ type World struct {
 	After func(request string)
 	// Observe, if it is set, is called after each request of the next process, when the world has settled.
 	Observe func()
+	// Recorded, if it is set, gets the lines for the event record of a node.
+	Recorded func(node, lines string)
 	// ResyncTime is how long the target of a resync stays Inconsistent.
 	ResyncTime time.Duration
 	// NoOutdater leaves the disk of a disconnected standby UpToDate, as in a cluster without dopd.

@@ -124,9 +124,24 @@ func AddDrbddSettings(ctx context.Context, s *run.Session, node string, wanted s
 	return h.Systemctl(ctx, host.TryRestart, "drbdd.service")
 }
 
-// RemoveScrub removes the schedule of a resource from drbdd.cf.
-func RemoveScrub(ctx context.Context, s *run.Session, node, resource string) error {
-	return change.EditDrbdd(ctx, s, node, func(text storage.DrbddSettings) storage.DrbddSettings { return text.Without("scrub", resource) })
+// RemoveSettings removes the lines of a resource that no longer exists from drbdd.cf. It deletes the snapshot store, whose
+// snapshots cannot be read without the mirror.
+func RemoveSettings(ctx context.Context, s *run.Session, node, resource string) error {
+	text, err := s.On(node).ReadText(ctx, storage.DrbddSettingsFile)
+	if err != nil {
+		return err
+	}
+	for _, words := range storage.DrbddSettings(text).Statements() {
+		shared := len(words) > 2 && strings.Count(text, words[2]) > 1 // A mistake may have given it to another mirror.
+		if len(words) > 2 && words[0] == "snapshot-store" && words[1] == resource && !shared {
+			if err := s.On(node).RemoveSnapshotStore(ctx, words[2]); err != nil {
+				return err
+			}
+		}
+	}
+	return change.EditDrbdd(ctx, s, node, func(text storage.DrbddSettings) storage.DrbddSettings {
+		return text.Without("scrub", resource).Without("snapshot", resource).Without("snapshot-store", resource)
+	})
 }
 
 // skipSync declares the zeroed disks UpToDate.

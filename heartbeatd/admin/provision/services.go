@@ -199,7 +199,7 @@ func (c *Cluster) dropMirror(ctx context.Context, s *storage.State, n int) error
 	h := c.on(n)
 	return do(
 		func() error { return c.takeDown(ctx, h) },
-		func() error { return RemoveScrub(ctx, c.Session, c.Job.Nodes[n].Name, c.Job.Resource()) },
+		func() error { return RemoveSettings(ctx, c.Session, c.Job.Nodes[n].Name, c.Job.Resource()) },
 		func() error { return h.RemoveConf(ctx, c.mirror()) },
 		func() error { return c.dropDisk(ctx, s, n) })
 }

@@ -26,6 +26,7 @@ import (
 type Options struct {
 	Title    string // This is the verb with its operands. Options are left out, because they may contain passwords.
 	Command  string // This command repeats the verb. Its secrets are redacted.
+	Public   string // This is Command without the values that may have a secret which cannot be recognized.
 	Terminal bool   // An operator can be asked, even if In is no terminal.
 	Resumes  bool   // hb-resume.service runs the verb.
 	Preview  bool
@@ -52,6 +53,7 @@ type Session struct {
 	missing map[string]error
 	release func() // It is set while this verb has the lock.
 	steps   int
+	audited bool // The event records have the command.
 	input   *bufio.Reader
 
 	output  sync.Mutex

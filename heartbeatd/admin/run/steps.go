@@ -62,6 +62,7 @@ func (s *Session) Announce(ctx context.Context, step string) error {
 	} else if err := s.Propose(ctx, []Step{{Text: step}}); err != nil {
 		return err
 	}
+	s.NoteBegun(ctx)
 	s.Record.NoteStep(step)
 	return nil
 }
@@ -93,6 +94,7 @@ func (s *Session) Propose(ctx context.Context, steps []Step) error {
 // Perform carries out steps that the operator has agreed to. Unlike Do, it leaves no note of an interruption.
 func (s *Session) Perform(ctx context.Context, steps []Step) error {
 	for _, step := range steps {
+		s.NoteBegun(ctx)
 		s.steps++
 		s.Record.NoteStep(step.Text)
 		s.Printf("[%d] %s", s.steps, step.Text)

@@ -43,6 +43,14 @@ func (d Disk) Planned(size int64) Disk {
 // reserve is what a file must leave to the system.
 func (f *File) reserve() int64 { return min(max(f.Total/10, 2<<30), f.Total/2) }
 
+// Room returns the largest size that the file may have. It is 0 for nil.
+func (f *File) Room() int64 {
+	if f == nil {
+		return 0
+	}
+	return f.Allocated + max(f.Free-f.reserve(), 0)
+}
+
 // Unfit returns why the file cannot be a disk of that size, or nothing.
 func (f *File) Unfit(path string, size int64) (problem, remedy string) {
 	switch {
@@ -52,9 +60,12 @@ func (f *File) Unfit(path string, size int64) (problem, remedy string) {
 	case f.Type != "ext4" && f.Type != XFS:
 		return fmt.Sprintf("%s is on a file system of the type %s, but only ext4 and XFS are known to overwrite a file without needing space", path, f.Type),
 			"name a file on one of those, or a disk, with --disk"
-	case size > f.Allocated && size-f.Allocated > f.Free-f.reserve():
-		return fmt.Sprintf("%s with %s would leave its file system less than %s", path, wording.Size(size), wording.Size(f.reserve())),
-			fmt.Sprintf("there is room for %dM; choose a smaller size, or free some space", max(f.Allocated+f.Free-f.reserve(), 0)>>20)
+	case size > f.Room():
+		remedy = fmt.Sprintf("free %dM there", (size-f.Allocated-f.Free+f.reserve()+1<<20-1)>>20)
+		if f.Room() >= max(f.Allocated+1<<20, smallestDisk) {
+			remedy = fmt.Sprintf("there is room for %dM; choose a smaller size, or %s", f.Room()>>20, remedy)
+		}
+		return fmt.Sprintf("%s with %s would leave its file system less than %s", path, wording.Size(size), wording.Size(f.reserve())), remedy
 	}
 	return "", ""
 }

@@ -19,3 +19,10 @@ func FuzzSize(f *testing.F) {
 		}
 	})
 }
+
+func TestAFullDiskIsNoAdviceToShrinkAMirror(t *testing.T) {
+	f := &File{Exists: true, Allocated: 128 << 20, Type: "ext4", Total: 400 << 20, Free: 124 << 20}
+	if _, remedy := f.Unfit("/var/lib/drbd/a.img", 256<<20); remedy != "free 204M there" {
+		t.Error(remedy)
+	}
+}

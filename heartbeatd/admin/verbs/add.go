@@ -47,6 +47,8 @@ Unless the service is known to sync before it answers, the writes in its directo
 The data and the service's configuration come from the only node on which the service runs, or else from the node on which you run the verb.
 If the peer then has more data, you must choose with --from. The chosen node becomes the preferred node.
 
+For a group that exists, the verb changes nothing. Only if --name has its name, another --vip replaces its virtual IP, as "hb apply" would.
+
 After "hb remove", name the same disk again. Its file system stays, and the directories and the virtual IP default to the earlier ones.
 A full sync replaces the old copy on the peer's disk. That needs --overwrite, because the verb cannot know whether that copy was changed.
 Data on a volume from /etc/fstab is copied, unless DISK is that volume and has room for DRBD's metadata behind its ext4 or XFS file system.
@@ -226,6 +228,9 @@ func (c *call) addHere(ctx context.Context, old *addition) error {
 		Layout: c.Here.Layout, Size: c.value("size"), Name: c.value("name"), FSType: c.value("fstype"), Sync: c.has("sync"), Async: c.has("async"), Local: c.options["unmirrored"]}
 	if err := c.readCorrections(&request, conf); err != nil {
 		return err
+	}
+	if old := request.replacedVIP(conf, mirrors); old != nil {
+		return c.conclude(ctx, c.replaceVIP(ctx, current, *old, request.VIP))
 	}
 	g, err := request.existing(conf, mirrors)
 	if err != nil {

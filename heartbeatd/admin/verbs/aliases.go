@@ -2,6 +2,7 @@ package verbs
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -50,6 +51,7 @@ var maintVerb = verb{
 this verb. The mode lasts until "hb maint off", which starts the resources that the node holds and that are not running.
 Without an operand, the verb lists the nodes in maintenance mode.`,
 	Options: getopt.Table{socketOption},
+	Lists:   func(operands []string) bool { return len(operands) == 0 },
 	Plan: func(_ Program, _ verb, c *call) (string, error) {
 		switch {
 		case len(c.Args) > 0 && c.Args[0] == "on":
@@ -80,8 +82,9 @@ var linkVerb = verb{
 	Details: `This verb shows the state, the lost packets and the longest delay of each heartbeat link.
 "reset" clears the FAULTY marks and the counters on all nodes, for one link or for all.`,
 	Options: getopt.Table{socketOption},
-	Plan: func(_ Program, _ verb, c *call) (string, error) {
-		if len(c.Args) == 0 || c.Args[0] != "reset" {
+	Lists:   func(operands []string) bool { return len(operands) == 0 || operands[0] != "reset" },
+	Plan: func(_ Program, v verb, c *call) (string, error) {
+		if v.Lists(c.Args) {
 			return "", nil
 		}
 		return "Clear the FAULTY marks and the counters on all nodes.", nil
@@ -173,35 +176,53 @@ func (v verb) uses(args []string, letters string, names []string) bool {
 	return false
 }
 
+// choosesProgram reports whether an argument may be --before or --socket, in any abbreviation. The first runs a command as
+// root, and the second makes root believe another daemon.
+func choosesProgram(arg string) bool {
+	return strings.HasPrefix(arg, "--be") || strings.HasPrefix(arg, "--so")
+}
+
 // alias runs a verb that has a Plan.
 func (p Program) alias(ctx context.Context, v verb, args []string) error {
-	command := func(args []string) error {
-		if code := p.Commands[v.Command](args); code != 0 {
+	if i := slices.IndexFunc(args, choosesProgram); i >= 0 && p.HasLimitedSudo != nil && p.HasLimitedSudo(ctx) {
+		option, _, _ := strings.Cut(args[i], "=")
+		return fmt.Errorf("%s needs an account that sudo allows to run any command; in a root shell, unset SUDO_USER", option)
+	}
+	command := func(s *run.Session, args []string) error {
+		code := p.Commands[v.Command](args)
+		if s.NoteEnded(ctx, code != 0); code != 0 {
 			return exitCode(code)
 		}
 		return nil
 	}
-	if onlyChecks := v.Confirmed != ""; !p.Terminal && !v.usesConventions(args) && (p.record == nil || onlyChecks) {
-		return command(args)
+	direct := !p.Terminal && !v.usesConventions(args) && (p.record == nil || v.Confirmed != "")
+	if direct { // The command reports a wrong usage in its own words.
+		p.Out, p.Err = io.Discard, io.Discard
 	}
 	c, o, err := p.parse(v, args)
-	if err != nil {
+	s := run.New(p.Network, p.Dir, o)
+	if direct && (err != nil || v.Confirmed != "") { // Without -y, a command that needs it only checks.
+		return command(s, args)
+	} else if err != nil {
 		return err
 	}
-	c.Session = run.New(p.Network, p.Dir, o)
-	plan := ""
+	c.Session = s
 	if c.Preview || c.Interactive() || c.Record != nil {
-		plan, err = v.Plan(p, v, c)
+		plan, err := v.Plan(p, v, c)
+		if err == nil && plan != "" {
+			err = c.Announce(ctx, plan)
+		}
+		if err != nil {
+			return err
+		}
+	} else if v.Lists == nil || !v.Lists(c.Args) {
+		c.NoteBegun(ctx)
 	}
-	if err == nil && plan != "" {
-		err = c.Announce(ctx, plan)
+	if !direct {
+		args = v.commandLine(c)
 	}
-	if err != nil {
-		return err
-	}
-	args = v.commandLine(c)
 	if v.Confirmed != "" {
 		args = append([]string{v.Confirmed}, args...)
 	}
-	return command(args)
+	return command(s, args)
 }

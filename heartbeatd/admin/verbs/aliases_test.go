@@ -57,3 +57,16 @@ func TestAliasesAskOnlyOnATerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestALimitedOperatorChoosesNoProgram(t *testing.T) {
+	for _, line := range []string{"drill --standby --before=sh", "drill --standby --bef sh -y", "drill --wa --url --before=sh", "drill --socket=/tmp/x"} {
+		var out strings.Builder
+		_ = hosttest.New(t, "a").Run("a", hosttest.Fault{}, func(_ context.Context, network host.Network) error {
+			p := Program{Dir: hosttest.Dir, Network: network, Out: &out, Err: &out, HasLimitedSudo: func(context.Context) bool { return true }}
+			if code := p.Main(strings.Fields(line)); code != 1 || !strings.Contains(out.String(), "sudo allows to run any command") {
+				t.Errorf("hb %s: exit code %d: %s", line, code, &out)
+			}
+			return nil
+		})
+	}
+}

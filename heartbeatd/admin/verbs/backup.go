@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/service/backup"
@@ -18,16 +19,35 @@ import (
 )
 
 var backupVerb = verb{
-	Name: "backup", Operands: "GROUP", Summary: "run the backup of a group now", Access: actsUnlocked,
-	Details: `This verb runs the program of the group's "backup" line in haext.cf, on the node that would run the next scheduled backup.
-It shows the output, and fails if the backup fails. The result counts like that of a scheduled backup.
-If a backup is already running, the verb waits for it and then starts another. The backup continues if you interrupt the verb.`,
+	Name: "backup", Operands: "[GROUP]", Summary: "set up backups, or run them now", Access: actsUnlocked, RunWith: []string{"restic"},
+	Details: `This verb runs the program of the group's "backup" line in haext.cf, on the node that would run the next scheduled backup. "all" means each group that has such a line.
+It shows the output, and fails if a backup fails. The result counts like that of a scheduled backup.
+If a backup is already running, the verb waits for it and then starts another. The backup continues if you interrupt the verb.
+
+With --restic, the verb sets up backups for each group that has one mirror. Install restic on all nodes first, and repeat the command after "hb add".
+
+    hb backup --restic=sftp:restic@backup.example.org:shop
+
+It writes the recovery kit /etc/backup with a new password, creates the repository, schedules the backups, and waits for the first ones.
+For sftp, the kit gets a key of its own, and trusts the first host key that it sees. If root can log in to that account, the verb authorizes the key there; otherwise it prints the line to add.
+For any other repository, first put its credentials into /etc/backup/environment, as lines such as AWS_ACCESS_KEY_ID=VALUE. For an existing repository, put its password into /etc/backup/password.
+A mirror without a snapshot store gets one in /var/lib/drbdd. That has a tenth of the mirror's size but at least 256M, as far as there is room.`,
 	Options: getopt.Table{
 		{Name: "log", Help: "only show the output of the running or last backup"},
 		{Name: "cancel", Help: "stop the running backup, which counts as a failure"},
+		{Name: "restic", Value: "REPOSITORY", Help: "set up the backups of all groups with restic"},
+		{Name: "every", Value: "TIME", Help: "with --restic: their interval [1h]"},
 	},
 	Run: func(ctx context.Context, c *call) error {
-		err := c.backup(ctx)
+		switch {
+		case c.has("restic"):
+			return c.conclude(ctx, c.setUpBackups(ctx))
+		case c.has("every"):
+			return usageError("--every needs --restic")
+		case len(c.Args) == 0:
+			return usageError(`name a group or "all", or set up backups with --restic=REPOSITORY`)
+		}
+		err := c.backUpGroups(ctx)
 		if ctx.Err() != nil {
 			c.Printf("A backup that has begun continues. Add --log to follow it, or --cancel to stop it.")
 		}
@@ -35,18 +55,35 @@ If a backup is already running, the verb waits for it and then starts another. T
 	},
 }
 
-func (c *call) backup(ctx context.Context) error {
+// backUpGroups goes on after a failure, so that one group cannot keep the others from their backups.
+func (c *call) backUpGroups(ctx context.Context) (failures error) {
 	v, g, err := c.group(ctx)
-	if err != nil {
+	switch {
+	case err == nil:
+		return c.backup(ctx, v, g)
+	case c.Args[0] != "all" || v.Node == "":
 		return err
+	case len(v.Backups) == 0:
+		return errors.New(`no group has a backup; set them up with "hb backup --restic=REPOSITORY"`)
 	}
+	for _, g := range v.Groups {
+		if _, configured := v.BackupOf(g); configured && !g.Disabled && ctx.Err() == nil {
+			if err := c.backup(ctx, v, g); !errors.Is(err, run.ErrPreview) {
+				failures = errors.Join(failures, err)
+			}
+		}
+	}
+	return failures
+}
+
+func (c *call) backup(ctx context.Context, v cluster.View, g cluster.GroupView) (err error) {
 	b, configured := v.BackupOf(g)
 	var p job.Progress
 	switch {
 	case c.has("log") && c.has("cancel"):
 		return usageError("--log cannot be combined with --cancel")
 	case !configured:
-		return fmt.Errorf(`group %s has no backup; add "backup %[1]s every=1h /PROGRAM" to haext.cf, and run "hb apply"`, g.Label())
+		return fmt.Errorf(`group %s has no backup; run "hb backup --restic=REPOSITORY", or add "backup %[1]s every=1h /PROGRAM" to haext.cf`, g.Label())
 	case c.has("cancel") && !b.Running:
 		c.Printf("No backup of group %s is running.", g.Label())
 		return nil

@@ -133,7 +133,9 @@ func (p Program) Init(args []string, check Checker) int {
 		i.Out = host.Lasting(i.Out)
 	}
 	defer finish()
-	return p.exit("hb init", withoutSecrets(i.run(ctx)))
+	err = i.run(ctx)
+	i.NoteEnded(ctx, err != nil)
+	return p.exit("hb init", withoutSecrets(err))
 }
 
 func (p Program) parseInit(args []string, check Checker) (*initializing, error) {

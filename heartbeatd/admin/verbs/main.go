@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"slices"
 	"strings"
 
@@ -14,7 +15,6 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/linktrial"
 	"example.org/classicha.git/heartbeatd/admin/report"
 	"example.org/classicha.git/heartbeatd/admin/run"
-	"example.org/classicha.git/heartbeatd/service/backup/demand"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
 )
@@ -27,19 +27,25 @@ type Program struct {
 	// PlanSwitchover says what hb_standby or hb_takeover would do.
 	PlanSwitchover func(command string, args []string, stderr io.Writer) (string, error)
 	Check          Checker
+	// TimelineNeedsRoot reports whether the caller cannot read all that this command line asks for.
+	TimelineNeedsRoot func(args []string) bool
+	// HasLimitedSudo reports whether the operator may run only certain commands as root.
+	HasLimitedSudo func(context.Context) bool
 	// Capture collects what is written to Out and Err, until stop is called.
 	Capture  func() (stop func() (stdout, stderr string), err error)
 	Terminal bool // An operator can be asked.
 	In       io.Reader
 	Out, Err io.Writer
 
-	record *run.Record
+	record  *run.Record
+	workDir string // The verb has begun in this directory, which it may have left.
 }
 
 // call is one use of a verb.
 type call struct {
 	*run.Session
 	Args    []string
+	workDir string
 	network host.Network
 	options map[string][]string // by long name
 
@@ -54,6 +60,14 @@ func (c *call) value(option string) (last string) {
 		last = value
 	}
 	return last
+}
+
+// absolute returns the path that the operator means.
+func (c *call) absolute(name string) string {
+	if path.IsAbs(name) {
+		return path.Clean(name)
+	}
+	return path.Join(c.workDir, name)
 }
 
 // exitCode is an error that sets the exit code. It prints nothing unless it is wrapped.
@@ -83,7 +97,7 @@ func (p Program) Main(args []string) int {
 	case args[0] == linktrial.Option && len(args) == 2:
 		return p.exit("hb", linktrial.Serve(p.Out, args[1]))
 	case args[0] == "--record-demand" && len(args) > 2:
-		return p.exit("hb", demand.Store(context.Background(), p.Dir, args[1], args[2:]))
+		return p.exit("hb", p.recordDemand(context.Background(), args[1], args[2:]))
 	case args[0] == "help" && len(args) > 1:
 		args = append(slices.Clone(args[1:]), "--help")
 	case args[0] == "help":
@@ -93,10 +107,18 @@ func (p Program) Main(args []string) int {
 	if !ok {
 		return p.exit("hb", p.help(args))
 	}
-	if v.Access != readsNode && !p.Network.Local().IsRoot() && !slices.Contains(rest, "--help") && !slices.Contains(rest, "-h") {
+	if !p.Network.Local().IsRoot() && p.needsRoot(v, rest) {
 		return p.exit("hb "+v.Name, host.WithSudo(args))
 	}
+	p.workDir = host.WorkDir()
 	return p.withResult(v, rest, func(p Program, args []string) int { return p.runVerb(v, args) })
+}
+
+func (p Program) needsRoot(v verb, args []string) bool {
+	if v.Access == readsNode || slices.Contains(args, "--help") || slices.Contains(args, "-h") {
+		return false
+	}
+	return v.Name != "timeline" || p.TimelineNeedsRoot(args)
 }
 
 func (p Program) runVerb(v verb, rest []string) int {
@@ -137,7 +159,7 @@ func (p Program) exit(name string, err error) int {
 
 // parse reads a command line. The call has no session yet.
 func (p Program) parse(v verb, args []string) (*call, run.Options, error) {
-	c, table := &call{network: p.Network, options: map[string][]string{}}, v.allOptions()
+	c, table := &call{workDir: p.workDir, network: p.Network, options: map[string][]string{}}, v.allOptions()
 	line := table.Command("hb "+v.Name, v.help(), args, p.Out, p.Err)
 	for o := range line.Options {
 		row := table[slices.IndexFunc(table, func(r getopt.Row) bool { return r.Name == o.Long || o.Long == "" && r.Letter == o.Short })]
@@ -150,7 +172,8 @@ func (p Program) parse(v verb, args []string) (*call, run.Options, error) {
 	if !v.accepts(len(c.Args)) {
 		return nil, run.Options{}, usageError("the usage is %q; see \"hb help %s\"", v.usage(), v.Name)
 	}
-	o := run.Options{Title: "hb " + v.Name, Command: v.repetition(c), Preview: c.has("dry-run"), Yes: c.has("yes"), Without: c.options["without"],
+	o := run.Options{Title: "hb " + v.Name, Command: v.repetition(c, func(_, value string) string { return quoted(value) }), Public: v.repetition(c, public),
+		Preview: c.has("dry-run"), Yes: c.has("yes"), Without: c.options["without"],
 		Resumes: c.has("resume"), Terminal: p.Terminal, Record: p.record, In: p.In, Out: p.Out}
 	if len(c.Args) > 0 && !strings.Contains(v.Operands, "COMMAND") {
 		o.Title += " " + redact.Word(c.Args[0])
@@ -158,15 +181,23 @@ func (p Program) parse(v verb, args []string) (*call, run.Options, error) {
 	return c, o, nil
 }
 
-// repetition returns the command line without -y and without secrets.
-func (v verb) repetition(c *call) string {
+// public hides a value whose name in the usage text stands for free text.
+func public(name, value string) string {
+	if slices.ContainsFunc([]string{"COMMAND", "CHECK", "DEVICE", "URL", "REPOSITORY"}, func(free string) bool { return strings.Contains(name, free) }) {
+		return "..."
+	}
+	return quoted(value)
+}
+
+// repetition returns the command line without -y. show gets each value, with its name in the usage text.
+func (v verb) repetition(c *call, show func(name, value string) string) string {
 	words := []string{"hb", v.Name}
 	for _, o := range slices.Concat(v.Options, commonOptions[2:]) {
 		for _, value := range c.options[o.Name] {
 			if o.Value == "" {
 				words = append(words, "--"+o.Name)
 			} else {
-				words = append(words, "--"+o.Name+"="+quoted(value))
+				words = append(words, "--"+o.Name+"="+show(o.Value, value))
 			}
 		}
 	}
@@ -174,7 +205,7 @@ func (v verb) repetition(c *call) string {
 		words = append(words, "--")
 	}
 	for _, arg := range c.Args {
-		words = append(words, quoted(arg))
+		words = append(words, show(v.Operands, arg))
 	}
 	return strings.Join(words, " ")
 }
@@ -209,6 +240,7 @@ func (p Program) run(ctx context.Context, v verb, args []string) error {
 			err = c.requireWorking(ctx)
 		}
 		c.End(ctx, err)
+		c.NoteEnded(ctx, err != nil && !errors.Is(err, exitUnseen))
 	}
 	if err != nil && ctx.Err() != nil && !errors.Is(err, errDrillInterrupted) {
 		return errors.New(`interrupted; "hb status" shows the present state, and the same command continues from there`)

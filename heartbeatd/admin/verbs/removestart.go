@@ -55,7 +55,7 @@ func (c *call) dissolveSteps(r *removal) (steps []run.Step) {
 				if err := c.forgetMirror(ctx, node, v.Minor, v.Disks[node]); err != nil {
 					return err
 				}
-				if err := provision.RemoveScrub(ctx, c.Session, node, v.Resource); err != nil {
+				if err := provision.RemoveSettings(ctx, c.Session, node, v.Resource); err != nil {
 					return err
 				}
 			}

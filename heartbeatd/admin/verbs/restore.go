@@ -28,8 +28,15 @@ const (
 )
 
 var restoreVerb = verb{
-	Name: "restore", Operands: "COMMAND...", Summary: "restore a backup onto blank servers",
-	Details: `Run this verb on one of the new servers, which must be able to log in to the others with ssh. They need the old host names and addresses,
+	Name: "restore", Operands: "COMMAND...", Summary: "get files back, or restore onto blank servers",
+	UnlockedWith: []string{"to"}, UnlockedOperands: "PATH",
+	Details: `With --to, the operand is a path on a mirror or below /etc, or a group. The verb copies it into a new directory, and overwrites nothing.
+It takes the newest copy that has the path, among the snapshots of this node and the backups of "hb backup --restic", and prints its time. The services keep running.
+
+    hb restore /var/mail/alice --to=/root/back
+    hb restore mail --at="2026-12-24 18:00" --to=/root/back
+
+Without --to, the verb restores the whole cluster. Run it on one of the new servers, which must be able to log in to the others with ssh. They need the old host names and addresses,
 the packages of the cluster and of its services, and empty disks. Make sure that the old nodes stay off.
 
 COMMAND gets a path as its last argument, and must extract that path from the backup into its working directory, with numeric owners.
@@ -45,11 +52,21 @@ It refuses that start while a node lacks an account that owns the data, or a pro
 The old /etc is kept in ` + restoreDir + `. If the disks, the links or the fence devices have changed, run the verb with -n,
 edit the files there, and repeat it.`,
 	Options: getopt.Table{
+		{Name: "to", Value: "DIR", Help: "only copy a path into this new directory"},
+		{Name: "at", Value: "TIME", Help: "with --to: use no later copy than that of 2h or\n3d ago, or of a day or a time"},
 		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
-		{Name: "size", Value: "SIZE", Help: "the size of each mirror's file that does not exist"},
+		{Name: "size", Value: "SIZE", Help: "keep each mirror whose file is missing in one of\nSIZE (default: the size in the backup)"},
 		{Name: "no-start", Help: "do not start the cluster until the verb is\nrepeated without this option"},
 	},
-	Run: func(ctx context.Context, c *call) error { return c.restore(ctx) },
+	Run: func(ctx context.Context, c *call) error {
+		switch {
+		case c.has("to"):
+			return c.fetch(ctx)
+		case c.has("at"):
+			return usageError("--at needs --to; for a whole restore, give COMMAND the day")
+		}
+		return c.restore(ctx)
+	},
 }
 
 // restoreProgress lets a repeated command continue. From storage.Copied on, the mirrors have the data and are not erased.
@@ -107,7 +124,7 @@ func (r *restoration) begin(ctx context.Context) (err error) {
 		return usageError("--without is not possible; every node must take part in a restore")
 	}
 	if r.program, err = r.Here.FindProgram(r.Args[0]); err != nil {
-		return usageError("%v; name the program that extracts the backup", err)
+		return usageError("%v; name the program that extracts the backup, or add --to=DIR to get only that path back", err)
 	}
 	text, err := r.Here.ReadText(ctx, restoreRecord)
 	if err == nil && text != "" {
@@ -187,10 +204,6 @@ func (r *restoration) examine(ctx context.Context) error {
 	if r.progress.Stage >= storage.Released {
 		return nil
 	}
-	size, err := r.size()
-	if err != nil {
-		return err
-	}
 	var refusals []storage.Refusal
 	r.states = nil
 	for _, node := range r.Reached() {
@@ -203,6 +216,10 @@ func (r *restoration) examine(ctx context.Context) error {
 			return err
 		}
 		for _, s := range states {
+			size, err := r.fileSize(ctx, s.Job)
+			if err != nil {
+				return err
+			}
 			s.Facts[1].Disk = s.Facts[1].Disk.Planned(size)
 			list = append(list, s.JoinRefusals(1)...)
 			if s.Facts[1].HeartbeatRunning {

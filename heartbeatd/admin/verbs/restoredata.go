@@ -3,7 +3,6 @@ package verbs
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -53,7 +52,7 @@ func (r *restoration) findVolumes(context.Context) error {
 				return refuse("each volume needs internal metadata, and a Filesystem resource that names its device")
 			}
 			job.Nodes = nodes
-			v := &restoredVolume{job: job, name: res.Name, index: i, fsType: fsTypeAt(group, job.Mount), path: "/run/drbdd/mnt/" + url.QueryEscape(res.Name) + "@backup"}
+			v := &restoredVolume{job: job, name: res.Name, index: i, fsType: fsTypeAt(group, job.Mount), path: backupRoot(res.Name)}
 			v.dir = restoreDir + v.path
 			if number := "/" + strconv.Itoa(own.Volumes[i].Number); len(own.Volumes) > 1 {
 				v.name, v.dir = v.name+number, v.dir+number

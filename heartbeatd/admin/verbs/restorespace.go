@@ -5,8 +5,13 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
+	"strconv"
 	"strings"
 
+	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/admin/change"
+	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/admin/storage"
 	"example.org/classicha.git/heartbeatd/service/backup/demand"
 	"example.org/classicha.git/internal/wording"
@@ -14,20 +19,65 @@ import (
 
 // This file makes sure that the data of a backup fits, before a restore writes to a disk.
 
-// fitVolume chooses the file system of a volume on disks of that size.
-func (r *restoration) fitVolume(ctx context.Context, v *restoredVolume, size int64) error {
-	file := path.Join(restoreDir, r.Dir, demand.RecordName(v.job.Resource()))
-	text, err := r.Here.ReadText(ctx, file)
-	if err != nil {
-		return err
+// recordDemand stores what a restore must know about the mounted volumes of a mirror. Each backup begins with it.
+func (p Program) recordDemand(ctx context.Context, mirror string, volumes []string) error {
+	s, disks := run.New(p.Network, p.Dir, run.Options{}), map[string]string{}
+	set, _ := change.Read(ctx, s, s.Local) // The record is useful without the disks too.
+	conf, _ := set.DRBD(s.Env(), s.Local)
+	for _, r := range conf.Resources {
+		if own := storage.HostOf(r, s.Local); own != nil && r.Name == mirror {
+			for _, v := range own.Volumes {
+				disks[volumeDir(own, v.Number)] = v.Disk
+			}
+		}
 	}
-	anyway := "To try it anyway, delete " + file
+	return demand.Store(ctx, p.Dir, mirror, volumes, disks)
+}
+
+// volumeDir returns where a volume is in a mounted snapshot.
+func volumeDir(h *drbd.Host, number int) string {
+	if len(h.Volumes) == 1 {
+		return "."
+	}
+	return strconv.Itoa(number)
+}
+
+func (r *restoration) recordFile(v *restoredVolume) string {
+	return path.Join(restoreDir, r.Dir, demand.RecordName(v.job.Resource()))
+}
+
+// demandOf returns what the backup has recorded about a volume.
+func (r *restoration) demandOf(ctx context.Context, v *restoredVolume) (_ demand.Volume, recorded bool, _ error) {
+	text, err := r.Here.ReadText(ctx, r.recordFile(v))
+	if err != nil {
+		return demand.Volume{}, false, err
+	}
 	record, err := demand.Parse(text)
 	if err != nil {
-		return fmt.Errorf("the backup's record of the room that %s needs cannot be read: %w\n%s", v.name, err, anyway)
+		return demand.Volume{}, false, fmt.Errorf("the backup's record of the room that %s needs cannot be read: %w\nTo try it anyway, delete %s", v.name, err, r.recordFile(v))
 	}
 	_, number, _ := strings.Cut(strings.TrimPrefix(v.dir, restoreDir+v.path), "/")
 	needs, recorded := record.Volumes[cmp.Or(number, ".")]
+	return needs, recorded, nil
+}
+
+// fileSize returns the size for a job's disk if that is a file which does not exist, or 0 if it is unknown.
+func (r *restoration) fileSize(ctx context.Context, job *storage.Job) (int64, error) {
+	i := slices.IndexFunc(r.volumes, func(v *restoredVolume) bool { return v.job.Resource() == job.Resource() && v.job.Volume == job.Volume })
+	if r.has("size") || i < 0 || job.Disk == "" || strings.HasPrefix(job.Disk, "/dev/") {
+		return r.size()
+	}
+	needs, _, err := r.demandOf(ctx, r.volumes[i])
+	return needs.DiskFile, err
+}
+
+// fitVolume chooses the file system of a volume on disks of that size.
+func (r *restoration) fitVolume(ctx context.Context, v *restoredVolume, size int64) error {
+	needs, recorded, err := r.demandOf(ctx, v)
+	if err != nil {
+		return err
+	}
+	anyway := "To try it anyway, delete " + r.recordFile(v)
 	var free int64
 	v.fsType = cmp.Or(v.fsType, needs.Type, "ext4")
 	v.inodes, free = storage.FitBackup(storage.Demand{Bytes: needs.Bytes, Inodes: needs.Inodes}, needs.MaxInodes, v.fsType, size)

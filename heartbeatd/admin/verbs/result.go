@@ -61,7 +61,7 @@ func cutOption(args []string, name string) (rest []string, found bool) {
 
 // printsOwnJSON reports whether --json gives the verb's own object.
 func (v verb) printsOwnJSON(args []string) bool {
-	return slices.Contains([]string{"status", "check", "mon", "sim"}, v.Name) || v.Name == "drill" && v.uses(args, "", []string{"standby"})
+	return slices.Contains([]string{"status", "check", "mon", "sim", "timeline"}, v.Name) || v.Name == "drill" && v.uses(args, "", []string{"standby"})
 }
 
 // withResult runs a verb, and carries out the scriptOptions. It returns the exit code.

@@ -30,8 +30,13 @@ type verb struct {
 
 	// Plan says in one sentence what Command is about to do, or returns "" if it changes nothing.
 	Plan      func(Program, verb, *call) (string, error)
-	Confirmed string   // Command gets this option when the plan has been accepted.
-	RunWith   []string // With one of these options, the verb changes the cluster with Run, and not with Command.
+	Lists     func(operands []string) bool // If it is set, Command only reports with these operands.
+	Confirmed string                       // Command gets this option when the plan has been accepted.
+	RunWith   []string                     // With one of these options, the verb changes the cluster with Run, and not with Command.
+
+	// With one of these options, the access is actsUnlocked, and the verb has those operands.
+	UnlockedWith     []string
+	UnlockedOperands string
 }
 
 // access says what a verb gets before it runs.
@@ -80,7 +85,7 @@ func verbs() []verb {
 		{Name: "check", Summary: "check the configuration and the setup", Command: "hb_check"},
 		drillVerb,
 		{Name: "mon", Summary: "watch the status and its details", Command: "hb_mon", Access: readsNode},
-		{Name: "timeline", Summary: "show what has happened", Command: "hb_timeline"},
+		{Name: "timeline", Summary: "show what has happened, and who did it", Command: "hb_timeline"},
 		cleanupVerb,
 		maintVerb,
 		standbyVerb,
@@ -141,6 +146,8 @@ func lookup(args []string) (v verb, rest []string, ok bool) {
 			rest = args[len(name):]
 			if v.uses(rest, "", v.RunWith) {
 				v.Access, v.Command, v.Plan = changesCluster, "", nil
+			} else if v.uses(rest, "", v.UnlockedWith) {
+				v.Access, v.Operands = actsUnlocked, v.UnlockedOperands
 			}
 			return v, rest, true
 		}

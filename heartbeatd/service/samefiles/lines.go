@@ -2,12 +2,14 @@ package samefiles
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/aymanbagabas/go-udiff/lcs"
 
 	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/redact"
 )
 
 // This file compares two versions of a configuration file of the cluster. It is pure.
@@ -96,4 +98,13 @@ func diff(a, b []string) (out []Change) {
 		}
 	}
 	return out
+}
+
+// TextChanges is Changes for a file of any program, in which comments and spacing count too.
+func TextChanges(old, next string) []Change {
+	changes := diff(slices.Collect(strings.Lines(old)), slices.Collect(strings.Lines(next)))
+	for i, c := range changes {
+		changes[i].Text = redact.Setting(strings.TrimRight(c.Text, "\r\n"))
+	}
+	return changes
 }

@@ -17,6 +17,7 @@ const declaredDead = " declared it dead"
 type Episode struct {
 	Number int // that of the record, 0 if that lacks it; without any record episodes are counted
 	At     time.Time
+	Kind   Kind
 	Cause  string
 	Event  string // the same, as hb_sim takes it; "": it cannot be played
 	Steps  []Step
@@ -31,6 +32,11 @@ type Episode struct {
 
 	Before  *Scene   // by the record
 	Reasons []string // its lines from the cause to the first script
+
+	Command *Command // This command is the episode, or has caused it.
+	Group   string   // This is the group of a backup.
+
+	gone time.Time // The outage began then.
 }
 
 // Step is one resource that a node starts or stops.
@@ -42,6 +48,9 @@ type Step struct {
 	Args     string
 	Group    string        // the name of its group, if the caller knows one
 	Took     time.Duration // -1: the log does not say
+
+	recovering bool      // The resource has not been seen to accept clients.
+	recovered  time.Time // It has accepted them since then.
 }
 
 var (
@@ -74,7 +83,7 @@ const maxNotes = 8
 
 // Episodes finds what happened. The records are in the order of their time.
 func Episodes(records []Record) (all []*Episode) {
-	b := builder{last: map[string]pending{}, left: map[string]time.Time{}, up: map[string]time.Time{}, down: map[string]bool{}, reloaded: map[string]time.Time{}, reloading: map[string]bool{}}
+	b := builder{running: map[[2]string]stepPlace{}, last: map[string]pending{}, left: map[string]time.Time{}, up: map[string]time.Time{}, down: map[string]bool{}, reloaded: map[string]time.Time{}, reloading: map[string]bool{}}
 	for i, r := range records {
 		if i > 0 && slices.ContainsFunc(records[max(0, i-20):i], func(o Record) bool { // the same line in two files
 			return o.Text == r.Text && o.Node == r.Node && o.Program == r.Program && r.At.Sub(o.At) < time.Second && o.Fine != r.Fine
@@ -111,6 +120,7 @@ type builder struct {
 	failed *Episode // The last episode has ended with a failed start, so its outage goes on.
 
 	comebacks []*comeback
+	running   map[[2]string]stepPlace // by node and line
 }
 
 // pending is a step that still runs, and the process that does it.
@@ -122,7 +132,7 @@ type pending struct {
 func (b *builder) open(r Record, within time.Duration) *Episode {
 	if b.now == nil || r.At.Sub(b.busy) > within {
 		b.close()
-		b.now = &Episode{At: r.At}
+		b.now = &Episode{At: r.At, Kind: OfCluster}
 	}
 	b.busy, b.now.Fine = r.At, b.now.Fine || r.Fine
 	return b.now
@@ -217,7 +227,11 @@ func (e *Episode) isCommand() bool {
 }
 
 func (b *builder) read(r Record) {
+	if IsOfCommand(r.Text) {
+		return
+	}
 	b.finish(r)
+	b.finishExactly(r)
 	b.endStarts(r)
 	text := r.Text
 	switch {
@@ -316,6 +330,7 @@ func (b *builder) step(r Record) {
 	}
 	b.followStep(e, s)
 	e.Steps = append(e.Steps, s)
+	b.running[[2]string{r.Node, r.Text}] = stepPlace{e, len(e.Steps) - 1}
 	b.last[r.Node] = pending{len(e.Steps) - 1, r.Process}
 }
 
@@ -332,6 +347,7 @@ func (b *builder) close() {
 		if f := b.failed; f != nil && e.retries(f) {
 			e.Away, e.Since = f.Away+s.end().Sub(f.Steps[len(f.Steps)-1].end()), f.Since
 		}
+		e.gone = s.end().Add(-e.Away)
 		if b.failed = nil; !e.Ended {
 			b.failed = e
 		}

@@ -16,51 +16,92 @@ func Print(w io.Writer, all []*Episode) (err error) {
 		}
 	}
 	year := 0
-	for _, e := range all {
+	for i := 0; i < len(all); i++ {
+		e := all[i]
 		if e.At.Year() != year && all[0].At.Year() != all[len(all)-1].At.Year() {
 			year = e.At.Year()
 			say("In %d:", year)
 		}
-		cause := e.Cause
-		if cause == "" {
-			cause = "services are started"
-			if len(e.Steps) == 0 {
-				cause = "a problem was logged"
-			}
-		}
-		number := "-"
+		number, title := "-", e.Title()
 		if e.Number > 0 {
 			number = fmt.Sprint(e.Number)
 		}
-		say("%3s  %s  %s", number, e.At.Format("Jan _2 15:04:05"), cause)
-		for _, n := range e.Notes {
-			say("     !  %s", n)
+		if backups := leadingBackups(all[i:]); len(backups) > 1 {
+			title, i = backupsTitle(backups), i+len(backups)-1
 		}
-		if e.MoreNotes > 0 {
-			say("     !  and %d more", e.MoreNotes)
-		}
-		runs, several := e.runs(), e.several()
-		for i, run := range runs {
-			line := fmt.Sprintf("     %s  %s  %ss %s", run[0].At.Format("15:04:05"), run[0].Node, run[0].Op, names(run, several)+groupsOf(run))
-			if i == len(runs)-1 {
-				line = fmt.Sprintf("%-70s%s", line, e.away())
-			}
-			say("%s", strings.TrimRight(line, " "))
-		}
-		if len(runs) == 0 && len(e.Notes) == 0 && strings.HasSuffix(e.Cause, declaredDead) {
-			say("     no group had to fail over")
+		say("%3s  %s  %s", number, e.At.Format(dayAndTime), title)
+		for _, line := range e.details() {
+			say("     %s", line)
 		}
 	}
 	return err
 }
 
-// runs are steps in a row that one node does in one direction.
+const dayAndTime = "Jan _2 15:04:05"
+
+// Title returns the cause, or what stands in for an unknown one.
+func (e *Episode) Title() string {
+	switch {
+	case e.Cause != "":
+		return e.Cause
+	case len(e.Steps) == 0:
+		return "a problem was logged"
+	}
+	return "services are started"
+}
+
+// details returns the lines below the title.
+func (e *Episode) details() (lines []string) {
+	if e.Kind == OfCommand && len(e.Command.Changed) > 0 {
+		lines = append(lines, "changed "+strings.Join(e.Command.Changed, ", "))
+	}
+	for _, n := range e.Notes {
+		lines = append(lines, "!  "+n)
+	}
+	if e.MoreNotes > 0 {
+		lines = append(lines, fmt.Sprintf("!  and %d more", e.MoreNotes))
+	}
+	several := e.several()
+	for _, run := range e.runs() {
+		lines = append(lines, fmt.Sprintf("%s  %s  %ss %s", run[0].At.Format(time.TimeOnly), run[0].Node, run[0].Op, names(run, several)+inBrackets(run[0].Group)))
+	}
+	for _, o := range e.Outages() {
+		lines = append(lines, o.text(e.Fine))
+	}
+	switch {
+	case len(lines) == 0 && strings.HasSuffix(e.Cause, declaredDead):
+		lines = append(lines, "no group had to fail over")
+	case e.Kind == OfCommand && e.Command.Result == "failed":
+		lines = append(lines, "the command has failed")
+	}
+	return lines
+}
+
+// leadingBackups returns the good backups with which a list begins. They share a line, so that they hide no other event.
+func leadingBackups(all []*Episode) []*Episode {
+	if end := slices.IndexFunc(all, func(e *Episode) bool { return e.Kind != OfBackup || len(e.Notes) > 0 }); end >= 0 {
+		return all[:end]
+	}
+	return all
+}
+
+func backupsTitle(backups []*Episode) string {
+	var groups []string
+	for _, e := range backups {
+		groups = append(groups, e.Group)
+	}
+	slices.Sort(groups)
+	return fmt.Sprintf("%d backups have succeeded until %s", len(backups), backups[len(backups)-1].At.Format(dayAndTime)) + inBrackets(strings.Join(slices.Compact(groups), ", "))
+}
+
+// runs are the steps of a group that one node does in a row and in one direction.
 func (e *Episode) runs() (runs [][]Step) {
-	for i, s := range e.Steps {
-		if i > 0 && s.Node == e.Steps[i-1].Node && s.Op == e.Steps[i-1].Op {
-			runs[len(runs)-1] = append(runs[len(runs)-1], s)
+	latest := map[string]int{}
+	for _, s := range e.Steps {
+		if i, begun := latest[s.Group]; begun && runs[i][0].Node == s.Node && runs[i][0].Op == s.Op {
+			runs[i] = append(runs[i], s)
 		} else {
-			runs = append(runs, []Step{s})
+			latest[s.Group], runs = len(runs), append(runs, []Step{s})
 		}
 	}
 	return runs
@@ -94,37 +135,26 @@ func names(run []Step, several map[string]bool) string {
 	return strings.Join(out, ", ")
 }
 
-// groupsOf returns the names of the groups that a run concerns, as the end of its line.
-func groupsOf(run []Step) string {
-	var groups []string
-	for _, s := range run {
-		if s.Group != "" && !slices.Contains(groups, s.Group) {
-			groups = append(groups, s.Group)
-		}
-	}
-	if len(groups) == 0 {
+func inBrackets(groups string) string {
+	if groups == "" {
 		return ""
 	}
-	return " [" + strings.Join(groups, ", ") + "]"
+	return " [" + groups + "]"
 }
 
-func (e *Episode) away() string {
-	text := "  outage " + Seconds(e.Away)
-	if !e.Fine {
-		text = "  outage about " + Seconds(e.Away.Round(time.Second))
-		if e.Away < time.Second {
-			text = "  outage less than 1 s"
+// text is precise only if the logs are fine.
+func (o Outage) text(fine bool) string {
+	text := "outage " + Seconds(o.Away)
+	if !fine {
+		text = "outage about " + Seconds(o.Away.Round(time.Second))
+		if o.Away < time.Second {
+			text = "outage less than 1 s"
 		}
 	}
-	switch {
-	case !e.Lost:
-		return ""
-	case !e.Ended:
-		return "" // for all that this log knows
-	case e.Since:
-		return text + " from its detection"
+	if o.Since {
+		text += " from its detection"
 	}
-	return text
+	return text + inBrackets(o.Group)
 }
 
 // Seconds is a time as people say it.

@@ -28,6 +28,7 @@ func (e *Episode) lastEnd() time.Time {
 // comeback is the way of a resource from its start, or from a crash that it handles itself, until it serves.
 type comeback struct {
 	episode        *Episode
+	step           int // It is -1 without a start.
 	node, resource string
 	gone           time.Time // The outage began then. It is zero if there was none.
 	started        time.Time // The start has ended then.
@@ -57,7 +58,7 @@ func (b *builder) followStep(e *Episode, s Step) {
 		return c.superseded && !c.recovers
 	})
 	if s.Op == "start" {
-		b.comebacks = append(b.comebacks, &comeback{episode: e, node: s.Node, resource: s.Resource, gone: b.gone})
+		b.comebacks = append(b.comebacks, &comeback{episode: e, step: len(e.Steps), node: s.Node, resource: s.Resource, gone: b.gone})
 	}
 }
 
@@ -88,7 +89,7 @@ func (b *builder) beginRecovery(r Record, resource string) {
 	b.close()
 	e := b.open(r, together)
 	e.Cause, e.Since = resource+" on "+r.Node+" has stopped accepting clients", true
-	b.comebacks = append(b.comebacks, &comeback{episode: e, node: r.Node, resource: scriptOf(resource), gone: r.At, started: r.At, recovers: true})
+	b.comebacks = append(b.comebacks, &comeback{episode: e, step: -1, node: r.Node, resource: scriptOf(resource), gone: r.At, started: r.At, recovers: true})
 }
 
 func (b *builder) endRecovery(r Record, resource string) {
@@ -101,12 +102,15 @@ func (b *builder) endRecovery(r Record, resource string) {
 func (b *builder) applyRecoveries() {
 	for _, c := range b.comebacks {
 		e, away := c.episode, c.recovered.Sub(c.gone)
+		if c.recovers && c.step >= 0 {
+			e.Steps[c.step].recovering, e.Steps[c.step].recovered = c.recovered.IsZero(), c.recovered
+		}
 		switch note := c.node + ": " + c.resource + " was recovering"; {
 		case !c.recovers:
 		case c.recovered.IsZero():
 			e.Ended, e.Notes = false, append(e.Notes, note+", and has not been seen to accept clients")
-		case len(e.Steps) == 0: // Print shows an outage beside the last step.
-			e.Lost, e.Ended, e.Away, e.Notes = true, true, away, append(e.Notes, note+" for "+Seconds(away))
+		case len(e.Steps) == 0:
+			e.Lost, e.Ended, e.Away, e.Notes = true, true, away, append(e.Notes, note)
 		default:
 			e.Lost, e.Ended, e.Away = true, true, max(e.Away, away)
 			e.Notes = append(e.Notes, note+" until "+c.recovered.Format(time.TimeOnly))

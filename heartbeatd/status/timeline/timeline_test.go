@@ -95,7 +95,8 @@ Dec 18 14:20:09 a ResourceManager[3]: info: Running /etc/init.d/web  start
      14:10:01  a  stops web, web
   3  Dec 18 14:20:08  b sent no heartbeats: a declared it dead
      !  a: drbd r0: peer( Primary -> Unknown ) conn( Connected -> NetworkFailure )
-     14:20:09  a  starts web                                            outage about 1.0 s from its detection
+     14:20:09  a  starts web
+     outage about 1.0 s from its detection
 `
 	var got strings.Builder
 	if err := Print(&got, Episodes(Merge(slices.Clone(file), file))); err != nil || got.String() != want {

@@ -6,10 +6,11 @@ remove_log() { rm -f "$1"; }
 # read_log FILE FIRST-LINE: the full stop shows whether the last line is complete.
 read_log() { tail -n "+$2" "$1" && echo .; }
 
-# run_verb LOG ARGUMENT...: prints the exit code.
+# run_verb LOG VARIABLE=VALUE ARGUMENT...: prints the exit code.
 run_verb() {
 	log=$1
-	shift
+	export "${2?}"
+	shift 2
 	[ -d "$rundir" ] || mkdir -m 700 "$rundir" || exit
 	heartbeatd hb "$@" >"$log" 2>&1
 	echo $?

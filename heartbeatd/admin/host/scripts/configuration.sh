@@ -23,7 +23,7 @@ read_history() {
 	[ -d "$1" ] || return 0
 	cd "$1" || exit
 	set -- [0-9]*
-	[ ! -e "$1" ] || dump "$@" -type f ! -name '*.tar' ! -path '*/new/*.services/*'
+	[ ! -e "$1" ] || dump "$@" -type f ! -name '*.tar' ! -path '*/*/*.services/*'
 }
 
 # unpack DIRECTORY: input 0 has the names of the following inputs.

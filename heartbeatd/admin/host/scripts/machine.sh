@@ -19,6 +19,13 @@ write_private() {
 	sync -f "${1%/*}"
 }
 
+append_record() {
+	umask 022
+	[ -d "${1%/*}" ] || mkdir -p "${1%/*}"
+	[ -e "$1" ] || { umask 027 && : >>"$1" && chgrp haclient "$1" 2>/dev/null; }
+	input 0 >>"$1"
+}
+
 lock_holder() {
 	[ ! -e "$rundir/lock" ] || flock -s -w "$1" "$rundir/lock" true || grep . "$rundir/lock" || echo "it has just started"
 }

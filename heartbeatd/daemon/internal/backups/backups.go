@@ -41,6 +41,7 @@ type Deps struct {
 	Files           *statefile.Store
 	Log             *hlog.Logger
 	Secrets         *redact.Set
+	Record          func(line string) // It adds to the event record.
 	Host            func() job.Host
 	View            func() *cluster.View                        // It returns nil at first.
 	ReadMirrors     func(context.Context) (cluster.View, error) // It returns the state after a new reading of the mirrors.
@@ -170,11 +171,12 @@ func (b *Scheduler) end(t *backup.Tracker, p job.Progress) {
 	for _, line := range p.Lines[max(len(p.Lines)-loggedBackupLines, 0):] {
 		b.Log.Infof("backup of group %s: %s", b.label(t), line)
 	}
+	level, result := hlog.Info, "the backup of group "+b.label(t)+" has succeeded"
 	if p.Failure != "" {
-		b.Log.Warnf("the backup of group %s has failed: %s", b.label(t), p.Failure)
-	} else {
-		b.Log.Infof("the backup of group %s has succeeded", b.label(t))
+		level, result = hlog.Warn, "the backup of group "+b.label(t)+" has failed: "+p.Failure
 	}
+	b.Log.Log(level, result)
+	b.Record(b.Secrets.Output(result))
 }
 
 // Handle answers "backup HOME/KEY start|cancel|LINE" with the progress of the newest backup on this node.

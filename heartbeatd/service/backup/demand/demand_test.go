@@ -10,7 +10,7 @@ import (
 func TestStoreRecordsHolesAndInodes(t *testing.T) {
 	conf := t.TempDir()
 	t.Chdir(t.TempDir())
-	if err := errors.Join(os.WriteFile("image", []byte("x"), 0o600), os.Truncate("image", 1<<30), os.Link("image", "link"), Store(t.Context(), conf, "a/b", []string{"."})); err != nil {
+	if err := errors.Join(os.WriteFile("image", []byte("x"), 0o600), os.Truncate("image", 1<<30), os.Link("image", "link"), Store(t.Context(), conf, "a/b", []string{"."}, nil)); err != nil {
 		t.Fatal(err)
 	}
 	file := filepath.Join(conf, RecordName("a/b"))
@@ -21,7 +21,7 @@ func TestStoreRecordsHolesAndInodes(t *testing.T) {
 	if probe, err := Walk(t.Context(), filepath.Join(conf, Probe), nil); err != nil || probe.Holes != probeSize {
 		t.Errorf("the probe has %+v, %v", probe, err)
 	}
-	failure := Store(t.Context(), conf, "a/b", []string{"missing"})
+	failure := Store(t.Context(), conf, "a/b", []string{"missing"}, nil)
 	if _, err := os.Stat(file); failure == nil || err == nil {
 		t.Errorf("the old record is left after the error %v", failure)
 	}

@@ -31,7 +31,8 @@ type Volume struct {
 	Files
 	Size      int64  `json:"size"`
 	MaxInodes int64  `json:"max_inodes"`
-	Type      string `json:"type,omitempty"` // It is set only for xfs, which can store more than ext4.
+	Type      string `json:"type,omitempty"`      // It is set only for xfs, which can store more than ext4.
+	DiskFile  int64  `json:"disk_file,omitempty"` // This is the size of the file that is the mirror's disk. The records of 0.6.0 lack it.
 }
 
 // Record has the volumes of a mirror by their directories in the snapshot, which is "." for a single one.
@@ -52,7 +53,7 @@ func Parse(text string) (r Record, err error) {
 		return Record{}, fmt.Errorf("it has version %d, and this release reads version %d", r.Version, version)
 	}
 	for name, v := range r.Volumes {
-		if min(v.Bytes, v.Holes, v.Inodes, v.MaxInodes) < 0 || max(v.Bytes, v.Holes) > maxHoles || v.Inodes > 1<<40 || v.Type != "" && v.Type != "xfs" {
+		if min(v.Bytes, v.Holes, v.Inodes, v.MaxInodes, v.DiskFile) < 0 || max(v.Bytes, v.Holes) > maxHoles || v.Inodes > 1<<40 || v.Type != "" && v.Type != "xfs" {
 			return Record{}, fmt.Errorf("the volume %q has impossible values", name)
 		}
 	}
@@ -73,8 +74,8 @@ func Measure(ctx context.Context, dir string) (v Volume, err error) {
 	return v, err
 }
 
-// Store measures the volumes of a mounted snapshot, and replaces the mirror's record.
-func Store(ctx context.Context, confDir, mirror string, volumes []string) (err error) {
+// Store measures the volumes of a mounted snapshot, and replaces the mirror's record. disks has the disk of each volume.
+func Store(ctx context.Context, confDir, mirror string, volumes []string, disks map[string]string) (err error) {
 	file, r := filepath.Join(confDir, RecordName(mirror)), Record{Version: version, Volumes: map[string]Volume{}}
 	defer func() {
 		if err != nil {
@@ -83,9 +84,14 @@ func Store(ctx context.Context, confDir, mirror string, volumes []string) (err e
 		}
 	}()
 	for _, dir := range volumes {
-		if r.Volumes[dir], err = Measure(ctx, dir); err != nil {
+		v, err := Measure(ctx, dir)
+		if err != nil {
 			return err
 		}
+		if info, err := os.Stat(disks[dir]); err == nil && info.Mode().IsRegular() {
+			v.DiskFile = info.Size()
+		}
+		r.Volumes[dir] = v
 	}
 	data, err := json.Marshal(r)
 	if err := errors.Join(err, createProbe(filepath.Join(confDir, Probe))); err != nil {

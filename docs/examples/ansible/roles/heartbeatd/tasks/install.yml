@@ -1,12 +1,13 @@
 - name: Install the package by its name
   ansible.builtin.package:
-    name: "{{ heartbeatd_package }}"
-  when: heartbeatd_package is not search('\.(deb|rpm)$')
+    name: "{{ heartbeatd_item }}"
+  register: heartbeatd_by_name
+  when: heartbeatd_item is not search('\.(deb|rpm)$')
 
 - name: Install the package from a file
-  when: heartbeatd_package is search('\.(deb|rpm)$')
+  when: heartbeatd_item is search('\.(deb|rpm)$')
   vars:
-    heartbeatd_file: /var/cache/heartbeatd/{{ heartbeatd_package | basename }}
+    heartbeatd_file: /var/cache/heartbeatd/{{ heartbeatd_item | basename }}
   block:
     - name: Create the directory for the package
       ansible.builtin.file:
@@ -16,7 +17,7 @@
 
     - name: Copy the package
       ansible.builtin.copy:
-        src: "{{ heartbeatd_package }}"
+        src: "{{ heartbeatd_item }}"
         dest: "{{ heartbeatd_file }}"
         mode: "0644"
       register: heartbeatd_copy
@@ -24,10 +25,15 @@
     - name: Install the .deb
       ansible.builtin.apt:
         deb: "{{ heartbeatd_file }}"
-      when: heartbeatd_package is search('\.deb$') and not (ansible_check_mode and heartbeatd_copy is changed)
+      when: heartbeatd_item is search('\.deb$') and not (ansible_check_mode and heartbeatd_copy is changed)
 
     - name: Install the .rpm
       ansible.builtin.dnf:
         name: "{{ heartbeatd_file }}"
         disable_gpg_check: true
-      when: heartbeatd_package is search('\.rpm$') and not (ansible_check_mode and heartbeatd_copy is changed)
+      when: heartbeatd_item is search('\.rpm$') and not (ansible_check_mode and heartbeatd_copy is changed)
+
+- name: Note what check mode has left out
+  ansible.builtin.set_fact:
+    heartbeatd_uninstalled: true
+  when: ansible_check_mode and (heartbeatd_by_name is changed or heartbeatd_copy is changed)

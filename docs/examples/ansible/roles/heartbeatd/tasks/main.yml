@@ -1,22 +1,11 @@
-- name: Require one node at a time
-  ansible.builtin.assert:
-    that: ansible_play_batch | length == 1
-    fail_msg: "add serial: 1 to the play; otherwise both nodes could be down at the same time"
-    quiet: true
-
-- name: Install
+- name: Install the packages
   ansible.builtin.include_tasks: install.yml
-  when: heartbeatd_package | length > 0
+  loop: "{{ ([heartbeatd_package] + ([heartbeatd_drbdd_package if heartbeatd_mirrored else '', 'restic' if heartbeatd_restic else '']
+    if inventory_hostname in heartbeatd_hosts else [])) | select | list }}"
+  loop_control:
+    loop_var: heartbeatd_item
 
-- name: Check whether heartbeatd is installed
-  ansible.builtin.stat:
-    path: /usr/sbin/hb_init
-  register: heartbeatd_there
-
-- name: Configure
-  ansible.builtin.include_tasks: configure.yml
-  when: heartbeatd_there.stat.exists or not ansible_check_mode # in check mode, a new machine has no hb init to run
-
-- name: Run
-  ansible.builtin.include_tasks: run.yml
-  when: heartbeatd_there.stat.exists or not ansible_check_mode
+# A verb changes all nodes in a safe order, so one host runs these tasks, after all others have their packages.
+- name: Build or change the cluster
+  ansible.builtin.include_tasks: cluster.yml
+  when: inventory_hostname == ansible_play_hosts_all | select('in', heartbeatd_hosts) | list | last | default('')
