@@ -58,7 +58,7 @@ PREPARE = 'stores needs needs-debian-12 compile-system'
 LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 	'interop interop-config | e2e-drbd' 'e2e-heartbeat | unit-tools' 'guides databases changes | life' \
 	'upgrade recipe-postgresql | units recipe-runbook' \
-	'availability-sample availability-bucket | recipe-backup recipe-bucket recipe-web' \
+	'availability-sample availability-bucket recipe-ansible | recipe-backup recipe-bucket recipe-web' \
 	arguments browser e2e-busy race campaign-sample vm-sample kernel-alone kernel-peer
 
 # Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
@@ -408,6 +408,9 @@ recipe-web:
 	$(MAKE) recipes ONLY=web-application
 recipe-runbook:
 	$(MAKE) recipes ONLY=runbook
+recipe-ansible: SETS = machines
+recipe-ansible:
+	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(call named,TestAnsible TestAnsibleAfterTheLastRelease) -timeout 40m ./tests/install
 recipe-backup:
 	$(MAKE) recipes ONLY=backup
 # This stage also keeps Debian 12 tested: its packages, its systemd, hb init with PostgreSQL, and a failover.
