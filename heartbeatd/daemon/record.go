@@ -35,6 +35,7 @@ type recordKeeper struct {
 	dropped atomic.Int64 // lines that found the queue full, and have not been reported yet
 
 	scene *timeline.Scene // owned by who calls See and Said; replaced, never changed
+	news  peerNews        // It has the same owner.
 
 	// owned by run
 	path, host string
@@ -66,6 +67,9 @@ func openRecord(path, host string, warn func(format string, args ...any)) *recor
 func (k *recordKeeper) See(v *cluster.View) {
 	if k != nil {
 		k.scene = sceneOf(v, k.scene)
+		for _, line := range k.news.linesOf(v) {
+			k.Note("heartbeat", line)
+		}
 	}
 }
 

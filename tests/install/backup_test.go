@@ -28,7 +28,7 @@ func restoreEarlierDay(f *fresh, b manual.Block) manual.Block {
 			f.expect(m.Name(), `set -e; systemctl stop 'postgresql*'; usermod -u 777 postgres; groupmod -g 778 postgres
 				chown -R postgres: /etc/postgresql /var/lib/postgresql /var/log/postgresql /run/postgresql`, 0, "")
 		}
-	case strings.Contains(text, "hb restore"):
+	case strings.Contains(text, "hb restore -y /etc/backup/extract"):
 		f.expect("serv-a", "hb restore -y /etc/backup/extract 2020-02-09", 1, "could not extract /etc")
 		refuseToFillHoles(f)
 		b.Lines = strings.Split(strings.Replace(strings.TrimSpace(text), "extract complete", "extract "+earlierDay, 1), "\n")

@@ -32,8 +32,8 @@ func (c *Change) concerns(n *node) bool {
 func (c *Change) reloads(n *node) bool {
 	next := c.next[n.name]
 	names := append(changedNames(c.old[n.name], next), changedNames(n.disk, next)...)
-	if n.Loaded != nil {
-		names = append(names, changedNames(n.Loaded, next)...)
+	if n.Loaded != nil { // It lacks the files with secrets, which the daemon reads for each use.
+		names = append(names, slices.DeleteFunc(changedNames(n.Loaded, next), config.IsSecretFile)...)
 	}
 	return n.view != nil && (len(c.ServiceFiles) > 0 || slices.ContainsFunc(names, func(name string) bool { return !files.IsDRBD(name) }) ||
 		slices.ContainsFunc(n.view.Health.Problems, func(p cluster.Problem) bool { return p.Kind == "reload_needed" && p.Node == n.name }))

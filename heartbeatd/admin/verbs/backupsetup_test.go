@@ -66,6 +66,7 @@ func TestRestoreFetchesTheNewestCopyThatHasAPath(t *testing.T) {
 		texts, dir := w.Nodes["a"].Files, w.Nodes["a"].Units["db.service"].DataDir
 		texts["/backups/1999-12-20T12:00:00Z/run/drbdd/mnt/r0@backup/x/file"] = "backup"
 		texts["/snapshots/1999-12-24T12:00:00Z/x/file"], texts["/snapshots/1999-12-28T12:00:00Z/other"] = "snapshot", "deleted"
+		refused(t, w, "a", "restore "+dir+"/x/file --to=/no/dir", "/no does not exist")
 		hb(t, w, "a", "restore "+dir+"/x/file --to=/new")
 		hb(t, w, "a", "restore "+dir+"/x/file --to=/old --at=1999-12-22")
 		if texts["/new/file"] != "snapshot" || texts["/old/file"] != "backup" {

@@ -125,6 +125,9 @@ func (c *call) fetch(ctx context.Context) error {
 	case c.Here.Exists(c.absolute(c.value("to"))):
 		return fmt.Errorf("%s already exists, and this verb overwrites nothing; name a new directory", c.value("to"))
 	}
+	if parent := path.Dir(c.absolute(c.value("to"))); !c.Here.Exists(parent) && parent != "/" {
+		return fmt.Errorf("%s does not exist; name a new directory in one that does", parent)
+	}
 	p, err := c.locate(ctx, c.Args[0])
 	if err != nil {
 		return err

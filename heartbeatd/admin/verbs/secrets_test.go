@@ -65,3 +65,13 @@ func TestTuneKeepsAChoiceAgainstEncryption(t *testing.T) {
 		wantText(t, w, "ab", drbdConf, "tls no", false)
 	})
 }
+
+func TestAFileWithASecretCausesNoReload(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "ab", hosttest.Dir+"/fence-a.secret", "", "password=hunter2\n")
+		hb(t, w, "a", "apply -y")
+		if r, text := resultOf(t, w, "a", "apply -n"); r.Result != "unchanged" {
+			t.Error(text)
+		}
+	})
+}

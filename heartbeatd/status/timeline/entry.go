@@ -96,7 +96,7 @@ func PartOf(text string) Part {
 		return Cause
 	case is(running):
 		return Script
-	case is(ended, heard, notable, recovering, recovered, ownStatus, peerStatus, switchover, peerStops, maintenanceOn, maintenanceOff, backedUp), text == ownStop:
+	case is(ended, heard, notable, recovering, recovered, ownStatus, peerStatus, switchover, peerStops, maintenanceOn, maintenanceOff, backedUp, backOnPeer), text == ownStop:
 		return Detail
 	}
 	return Idle

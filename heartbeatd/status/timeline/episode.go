@@ -36,7 +36,8 @@ type Episode struct {
 	Command *Command // This command is the episode, or has caused it.
 	Group   string   // This is the group of a backup.
 
-	gone time.Time // The outage began then.
+	gone     time.Time // The outage began then.
+	reported []Outage  // These have ended on a node whose log was not read.
 }
 
 // Step is one resource that a node starts or stops.

@@ -19,7 +19,7 @@ func Fragments() []string {
 		"Heartbeat restart triggered", " was run by hand",
 		" must fail over", "the witness has given its vote", "no failover from ",
 		"accepts no clients", "accepts clients again",
-		commandBy, "command has ", " is in maintenance", "maintenance mode on ", "the backup of group ",
+		commandBy, "command has ", " is in maintenance", "maintenance mode on ", "the backup of group ", " is back on ",
 		"NetworkFailure )", "Timeout )", "BrokenPipe )", "ProtocolError )", " Failed )",
 	}
 }

@@ -23,6 +23,7 @@ func TestFragmentsFindEveryLineThatMatters(t *testing.T) {
 		"Heartbeat restart triggered.", "ResourceManager givegroup web was run by hand", "x of group y has failed: z",
 		"x of group y is recovering, and accepts no clients: z", "x of group y accepts clients again",
 		"b is in maintenance (disks): it neither releases nor takes over groups", "maintenance mode on b has ended", "the backup of group y has succeeded",
+		"group y is back on b after 1s",
 	}
 	for _, text := range texts {
 		if PartOf(text) == Idle {

@@ -23,6 +23,16 @@ const (
 // CommandBegins returns the first line of a command.
 func CommandBegins(account, command string) string { return commandBy + account + ": " + command }
 
+// BackOnPeer returns the line for an outage whose end the node has not logged itself.
+func BackOnPeer(group, peer string, outage time.Duration) string {
+	return fmt.Sprintf("group %s is back on %s after %s", group, peer, outage)
+}
+
+// BackupOnPeer returns the line for a peer's good backup.
+func BackupOnPeer(group, peer string) string {
+	return "the backup of group " + group + " has succeeded on " + peer
+}
+
 // IsOfCommand reports whether hb has written a line.
 func IsOfCommand(text string) bool {
 	return strings.HasPrefix(text, commandBy) || strings.HasPrefix(text, CommandChanged) || text == CommandEnded || text == CommandFailed
@@ -31,7 +41,8 @@ func IsOfCommand(text string) bool {
 var (
 	maintenanceOn  = regexp.MustCompile(`^((\S+) is in maintenance(?: \(.*\))?): (?:heartbeat does not start|it neither releases nor takes over groups$)`)
 	maintenanceOff = regexp.MustCompile(`^maintenance mode on (\S+) has ended`)
-	backedUp       = regexp.MustCompile(`^the backup of group (\S+) has (?:succeeded$|failed: (.*))`)
+	backedUp       = regexp.MustCompile(`^the backup of group (\S+) has (?:succeeded(?: on (\S+))?$|failed: (.*))`)
+	backOnPeer     = regexp.MustCompile(`^group (\S+) is back on (\S+) after (\S+)$`)
 )
 
 // Kind says what an Episode is about.
@@ -75,7 +86,35 @@ func WithOperators(records []Record, episodes []*Episode) (all []*Episode) {
 		}
 		all = append(all, e)
 	}
+	for _, r := range records {
+		addReportedOutage(all, r)
+	}
 	return all
+}
+
+// addReportedOutage gives the line of BackOnPeer to the episode before it, unless the logs have that peer's own steps.
+func addReportedOutage(all []*Episode, r Record) {
+	m := backOnPeer.FindStringSubmatch(r.Text)
+	if m == nil {
+		return
+	}
+	away, err := time.ParseDuration(m[3])
+	before, _ := slices.BinarySearchFunc(all, r.At, func(e *Episode, at time.Time) int { return e.At.Compare(at) })
+	var cause *Episode
+	for _, e := range slices.Backward(all[:before]) {
+		if r.At.Sub(e.At) > away+together || err != nil {
+			break
+		}
+		if slices.ContainsFunc(e.Steps, func(s Step) bool { return s.Node == m[2] }) {
+			return
+		}
+		if cause == nil && (e.Kind == OfCluster || e.Kind == OfCommand) {
+			cause = e
+		}
+	}
+	if cause != nil {
+		cause.reported, cause.Fine = append(cause.reported, Outage{Group: m[1], Away: away}), true
+	}
 }
 
 // isMeans reports whether an episode is only the way in which a verb does its work.
@@ -100,6 +139,7 @@ func (e *Episode) absorb(part *Episode) {
 
 func sideEpisodes(records []Record) (list []*Episode) {
 	commands, maintained := map[string]*Command{}, map[string]bool{}
+	lastBackup := map[string]Record{} // Both nodes record a backup.
 	for _, r := range records {
 		add := func(kind Kind, cause string) *Episode {
 			list = append(list, &Episode{At: r.At, Kind: kind, Cause: cause})
@@ -128,9 +168,16 @@ func sideEpisodes(records []Record) (list []*Episode) {
 			}
 			maintained[m[1]] = false
 		} else if m := backedUp.FindStringSubmatch(r.Text); m != nil {
-			e := add(OfBackup, "the backup of group "+m[1]+" has succeeded on "+r.Node)
-			if e.Group = m[1]; m[2] != "" {
-				e.Cause, e.Notes = "the backup of group "+m[1]+" has failed on "+r.Node, []string{m[2]}
+			title := BackupOnPeer(m[1], cmp.Or(m[2], r.Node))
+			last := lastBackup[title]
+			switch lastBackup[title] = r; {
+			case m[3] != "":
+				e := add(OfBackup, "the backup of group "+m[1]+" has failed on "+r.Node)
+				e.Group, e.Notes = m[1], []string{m[3]}
+			case last.Node == r.Node || r.At.Sub(last.At) > together:
+				add(OfBackup, title).Group = m[1]
+			default:
+				delete(lastBackup, title)
 			}
 		}
 	}

@@ -69,3 +69,13 @@ func TestEachGroupHasItsOwnOutage(t *testing.T) {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
+
+func TestOneRecordHasWhatEndsOnThePeer(t *testing.T) {
+	own := []string{"0 a a wants to go standby [w]", "1 a Running systemctl stop web", "3.1 a " + BackOnPeer("w", "b", 2*time.Second), "61 a " + BackupOnPeer("w", "b")}
+	both := []string{own[0], own[1], "2 b Running systemctl start web", "3 b systemctl start web done. RC=0", own[2], "60 b the backup of group w has succeeded", own[3]}
+	for _, lines := range [][]string{own, both} {
+		if got := story(t, lines...); strings.Count(got, "outage 2.0 s [w]") != 1 || strings.Count(got, "outage") != 1 || !strings.HasSuffix(got, "  the backup of group w has succeeded on b\n") {
+			t.Errorf("got\n%s", got)
+		}
+	}
+}

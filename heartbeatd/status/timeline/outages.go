@@ -44,9 +44,9 @@ func (s Step) ready() time.Time {
 
 // Outages has an entry for each group that was lost and is back. The caller must have named the groups of the steps.
 func (e *Episode) Outages() (list []Outage) {
-	groups := groupsIn(e.Steps)
+	groups, list := groupsIn(e.Steps), slices.Clone(e.reported)
 	if len(groups) <= 1 && e.Lost && e.Ended {
-		return []Outage{{append(groups, "")[0], e.Away, e.Since}}
+		return append(list, Outage{append(groups, "")[0], e.Away, e.Since})
 	}
 	for _, group := range groups {
 		own := slices.DeleteFunc(slices.Clone(e.Steps), func(s Step) bool { return s.Group != group })
