@@ -410,7 +410,7 @@ recipe-runbook:
 	$(MAKE) recipes ONLY=runbook
 recipe-ansible: SETS = machines
 recipe-ansible:
-	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(call named,TestAnsible TestAnsibleAfterTheLastRelease) -timeout 40m ./tests/install
+	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(call named,TestAnsible TestAnsibleAfterTheLastRelease) -timeout 40m -parallel 1 ./tests/install
 recipe-backup:
 	$(MAKE) recipes ONLY=backup
 # This stage also keeps Debian 12 tested: its packages, its systemd, hb init with PostgreSQL, and a failover.

@@ -10,9 +10,14 @@ import json
 from ansible.module_utils.basic import AnsibleModule
 
 
+class Unlogged(AnsibleModule):
+    def log(self, msg, log_args=None):
+        """Keep the options out of the system log, because one may have a password."""
+
+
 def main():
     options = {"argv": {"type": "list", "elements": "str", "required": True}, "early": {"type": "bool", "default": False}}
-    module = AnsibleModule(options, supports_check_mode=True, no_log=True)  # An option may have a password.
+    module = Unlogged(options, supports_check_mode=True)
     _, out, err = module.run_command(["hb", *module.params["argv"], "--json", "-n" if module.check_mode else "-y"], expand_user_and_vars=False)
     try:
         result = json.loads(out)
