@@ -59,8 +59,11 @@ func syncfsNote(job *storage.Job) []string {
 func useSyncfs(ctx context.Context, s *run.Session, groups []cluster.GroupView) {
 	steps, err := syncfsSteps(ctx, s, groups)
 	for _, step := range steps {
-		s.Printf("Last step: %s", step.Text)
-		err = cmp.Or(step.Run(ctx), err)
+		failure := step.Run(ctx)
+		if failure == nil {
+			s.Printf("PostgreSQL now has %s = syncfs, which shortens its crash recovery.", syncMethod)
+		}
+		err = cmp.Or(failure, err)
 	}
 	if err != nil {
 		s.Printf(`Warning: %s was not set, so run "hb tune": %v`, syncMethod, err)
