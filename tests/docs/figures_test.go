@@ -73,8 +73,8 @@ func (p *published) calculate() {
 		set("power/"+name, 0, rival("active-power", "heartbeatd-witness")+gib*slices.Max(perGiB))
 		set("cords/"+name, 0, rival("active-cords", "heartbeatd-witness")+gib*slices.Max(perGiB))
 	}
-	// A service that cannot be paused has a longer stop time, and the standby waits a tenth more than that.
-	set("not-paused", 0, rival("active-cords", "heartbeatd-witness")+1.1*(18-5), p.number("outage/b/cords/active")+1.1*(18-8))
+	// A service that cannot be paused has a longer stop time, and the standby waits a tenth more than that, or at least 1.1 s more.
+	set("not-paused", 0, rival("active-cords", "heartbeatd-witness")+1.1*(3+18)-(3+5+1.1), p.number("outage/b/cords/active")+1.1*(18-8))
 	var shares []float64
 	for name := range p.byName {
 		if strings.HasPrefix(name, "guests/") {

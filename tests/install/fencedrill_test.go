@@ -37,7 +37,7 @@ func TestFenceDrill(t *testing.T) {
 	f.expect("client", `ssh serv-b 'ssh-keyscan witness >>.ssh/known_hosts 2>/dev/null; cat .ssh/id_ed25519.pub' | ssh witness 'cat >>.ssh/authorized_keys'`, 0, "")
 	f.expect("serv-b", "hb witness witness -y && hb status --wait", 0, "hb drill --watchdog")
 	f.expect("serv-a", "hb drill --watchdog -y", 1, "serv-b runs app.*Nothing was switched")
-	f.expect("serv-b", "hb drill --watchdog -y", 0, `Passed: the watchdog of serv-a reset it within [\d.]+ s; its timeout is 4 s, and the peer takes over after 8.8 s`)
+	f.expect("serv-b", "hb drill --watchdog -y", 0, `Passed: the watchdog of serv-a reset it within [\d.]+ s; its timeout is 4 s, and the peer takes over after 9.1 s`)
 	if resets := f.Nodes()[0].Resets(); len(resets) < 2 || resets[1].Cause != machines.Watchdog {
 		t.Errorf("the resets of serv-a are %v, want the second by its watchdog", resets)
 	}

@@ -13,7 +13,7 @@ import (
 // These tests run heartbeatd in a guest with real drivers, and really reset that guest. QEMU then ends.
 
 // takeover is when the peer starts the services, with deadtime 3 and no_quorum stop 5s.
-const takeover = 8800 * time.Millisecond
+const takeover = 9100 * time.Millisecond
 
 const resetSetup = `hostname node1; mkdir -p /etc/ha.d /run/bin; cd /etc/ha.d
 cp "$0" /run/bin/heartbeatd; for c in heartbeat hb; do ln -s heartbeatd /run/bin/$c; done

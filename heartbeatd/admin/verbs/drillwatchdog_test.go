@@ -18,7 +18,7 @@ import (
 func pairWithWatchdogs(t *testing.T) *hosttest.World {
 	w := hosttest.Pair(t)
 	for name, n := range w.Nodes {
-		n.Timer = hosttest.WatchdogTimer{Fires: 4 * time.Second, State: cluster.WatchdogDrill{Node: name, Device: "/dev/watchdog", TimeoutMS: 4000, TakeoverMS: 8800}}
+		n.Timer = hosttest.WatchdogTimer{Fires: 4 * time.Second, State: cluster.WatchdogDrill{Node: name, Device: "/dev/watchdog", TimeoutMS: 4000, TakeoverMS: 9100}}
 	}
 	return w
 }
@@ -35,7 +35,7 @@ func TestWatchdogDrill(t *testing.T) {
 		text        string
 		record      cluster.WatchdogResult // It is empty if the drill must not begin.
 	}{
-		{"a", "-y", nil, 0, "its timeout is 4 s, and the peer takes over after 8.8 s.\nIf the watchdog of a", "passed"},
+		{"a", "-y", nil, 0, "its timeout is 4 s, and the peer takes over after 9.1 s.\nIf the watchdog of a", "passed"},
 		{"a", "-y", fires(7, true), 0, "softdog is its backstop", "passed"},
 		{"a", "-y", fires(7, false), 3, "too late", "late"},
 		{"a", "-y", fires(10, true), 3, "too late", "late"},

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // timer is the hardware. As in the kernel, both a write and an accepted timeout restart it.
@@ -125,8 +127,9 @@ func TestARefusalIsStillReportedAfterMeasuring(t *testing.T) {
 }
 
 // Linux restarts the timer when the killed daemon's descriptor is closed.
-func TestAKilledDaemonDelaysTheResetByASecondAtMost(t *testing.T) {
-	const keepalive = 500 * time.Millisecond
+func TestAKilledDaemonIsResetBeforeThePeerTakesOver(t *testing.T) {
+	const keepalive, within = 500 * time.Millisecond, 8 * time.Second
+	margin := quorum.Waits(within) - within
 	synctest.Test(t, func(t *testing.T) {
 		w := &timer{timeout: 60}
 		fakeDriver(t, func(request uint, seconds int) (int, error) {
@@ -140,13 +143,13 @@ func TestAKilledDaemonDelaysTheResetByASecondAtMost(t *testing.T) {
 		defer w.Disarm()
 		w.identity, w.keepalive = softdog, keepalive
 		w.Measure()
-		deadline := time.Now().Add(7700 * time.Millisecond)
+		deadline := time.Now().Add(within)
 		for ; time.Until(deadline) > keepalive; time.Sleep(keepalive) {
 			if !w.resetAt.After(time.Now()) {
 				t.Errorf("a working node is reset %v before its deadline", deadline.Sub(w.resetAt))
 			}
 			w.feed(t, time.Until(deadline))
-			if late := w.resetAt.Add(time.Duration(w.timeout) * time.Second).Sub(deadline); late > time.Second || late > 0 && time.Until(deadline) >= 2*time.Second {
+			if late := w.resetAt.Add(time.Duration(w.timeout) * time.Second).Sub(deadline); late >= margin || late > 0 && time.Until(deadline) >= 2*time.Second {
 				t.Errorf("a daemon that hangs %v before its deadline, and is killed, is reset up to %v late", time.Until(deadline), late)
 			}
 		}
