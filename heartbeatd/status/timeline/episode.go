@@ -50,6 +50,7 @@ type Step struct {
 	Group    string        // the name of its group, if the caller knows one
 	Took     time.Duration // -1: the log does not say
 
+	failed     bool      // The script has returned an error.
 	recovering bool      // The resource has not been seen to accept clients.
 	recovered  time.Time // It has accepted them since then.
 }
@@ -343,7 +344,7 @@ func (b *builder) close() {
 	}
 	if n := len(e.Steps); n > 0 && !b.gone.IsZero() {
 		s := e.Steps[n-1]
-		e.Lost, e.Ended = true, s.Op == "start"
+		e.Lost, e.Ended = true, s.started()
 		e.Away = s.end().Sub(b.gone)
 		if f := b.failed; f != nil && e.retries(f) {
 			e.Away, e.Since = f.Away+s.end().Sub(f.Steps[len(f.Steps)-1].end()), f.Since
@@ -362,9 +363,13 @@ func (b *builder) close() {
 
 func (s Step) end() time.Time { return s.At.Add(max(s.Took, 0)) }
 
-// retries reports whether e soon starts a resource that the earlier episode has started in vain. Heartbeat waits 30 s for that.
+// retries reports whether e starts a resource that the earlier episode has started in vain. Without a result of that start,
+// it must do so soon: Heartbeat waits 30 s for that.
 func (e *Episode) retries(earlier *Episode) bool {
-	return e.At.Sub(earlier.Steps[len(earlier.Steps)-1].end()) <= 2*together && slices.ContainsFunc(e.Steps, func(s Step) bool {
-		return s.Op == "start" && slices.ContainsFunc(earlier.Steps, func(o Step) bool { return o.Op == s.Op && o.Resource == s.Resource && o.Args == s.Args })
+	soon := e.At.Sub(earlier.Steps[len(earlier.Steps)-1].end()) <= 2*together
+	return slices.ContainsFunc(e.Steps, func(s Step) bool {
+		return s.Op == "start" && slices.ContainsFunc(earlier.Steps, func(o Step) bool {
+			return (soon || o.failed) && o.Op == s.Op && o.Resource == s.Resource && o.Args == s.Args
+		})
 	})
 }

@@ -13,7 +13,7 @@ type Outage struct {
 	Since bool // See Episode.
 }
 
-var scriptDone = regexp.MustCompile(`^(.*) done\. RC=`)
+var scriptDone = regexp.MustCompile(`^(.*) done\. RC=(0$)?`)
 
 // stepPlace finds a step whose episode may still grow.
 type stepPlace struct {
@@ -27,12 +27,16 @@ func (p stepPlace) step() *Step { return &p.episode.Steps[p.index] }
 func (b *builder) finishExactly(r Record) {
 	if m := scriptDone.FindStringSubmatch(r.Text); m != nil {
 		key := [2]string{r.Node, "Running " + m[1]}
-		if p, running := b.running[key]; running && r.Fine {
-			p.step().Took = r.At.Sub(p.step().At)
+		if p, running := b.running[key]; running {
+			if p.step().failed = m[2] == ""; r.Fine {
+				p.step().Took = r.At.Sub(p.step().At)
+			}
 		}
 		delete(b.running, key)
 	}
 }
+
+func (s Step) started() bool { return s.Op == "start" && !s.failed }
 
 // ready returns when the resource of a start began to serve.
 func (s Step) ready() time.Time {
@@ -55,7 +59,7 @@ func (e *Episode) Outages() (list []Outage) {
 			gone, since = own[0].At, false
 		}
 		wasLost := own[0].Op == "stop" || e.Steps[0].Op == "start"
-		if len(groups) > 1 && e.Lost && wasLost && last.Op == "start" && !last.recovering {
+		if len(groups) > 1 && e.Lost && wasLost && last.started() && !last.recovering {
 			list = append(list, Outage{group, slices.MaxFunc(own, func(a, b Step) int { return a.ready().Compare(b.ready()) }).ready().Sub(gone), since})
 		}
 	}

@@ -37,3 +37,14 @@ func TestReturnOfThePeerDoesNotEndAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedStartDoesNotEndAnOutage(t *testing.T) {
+	lines := []string{"0 b node a: is dead", "1 b Running /etc/init.d/web  start", "2 b /etc/init.d/web  start done. RC=1",
+		"120 b web has failed: it is stopped", "121 b Running /etc/init.d/web  start", "122 b /etc/init.d/web  start done. RC=0"}
+	if got := lastEpisode(lines[:3]...).Outages(); len(got) > 0 {
+		t.Errorf("the service is still down, but its outage is %v", got)
+	}
+	if got := lastEpisode(lines...).Outages(); len(got) != 1 || got[0].Away != 122*time.Second {
+		t.Errorf("got %v, want an outage of 122 s", got)
+	}
+}
