@@ -7,7 +7,10 @@ import (
 
 var (
 	settingName = regexp.MustCompile(`([A-Za-z_][\w.-]*)['"\]]*[\s:=,>(]+['"]?`)
-	longWord    = regexp.MustCompile(`[A-Za-z0-9+]{20,}`)
+	// These have no name of a secret that Word would accept: a command that prints one, and USER:PASSWORD@ without a scheme.
+	secretCommand = regexp.MustCompile(`(?i)(pass(?:word|phrase)_?(?:command|cmd)[\s:=]+).*`)
+	bareLogin     = regexp.MustCompile(`((?:^|[\s='"])[\w.-]+:)[^\s:/@][^\s@]*@`)
+	longWord      = regexp.MustCompile(`[A-Za-z0-9+]{20,}`)
 )
 
 // Setting is Word for a line of any program's configuration, whose syntax is unknown. It hides all that follows the name
@@ -20,6 +23,7 @@ func Setting(line string) string {
 			break
 		}
 	}
+	line = bareLogin.ReplaceAllString(secretCommand.ReplaceAllString(line, "${1}"+Mark), "${1}"+Mark+"@")
 	for _, token := range URLTokens(line) {
 		line = strings.ReplaceAll(line, token, Mark)
 	}

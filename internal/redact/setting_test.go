@@ -7,7 +7,8 @@ import (
 
 func FuzzSetting(f *testing.F) {
 	for _, line := range []string{"requirepass hunter2", "rootpw\thunter2", "  password: hunter2", `define('DB_PASSWORD', 'hunter2');`, `$c['secret'] => "a hunter2";`,
-		"ldap ldapbindpasswd=hunter2", "url postgres://shop:hunter2@db/shop", "hook https://chat.example.org/hunter2aB3dE6gH9jK2mN5p", "# token hunter2"} {
+		"ldap ldapbindpasswd=hunter2", "url postgres://shop:hunter2@db/shop", "hook https://chat.example.org/hunter2aB3dE6gH9jK2mN5p", "# token hunter2",
+		"ssl_passphrase_command = 'echo hunter2'", "DSN=u:hunter2@tcp(h)/db"} {
 		if got := Setting(line); strings.Contains(got, "hunter2") {
 			f.Errorf("%q is shown as %q", line, got)
 		}
