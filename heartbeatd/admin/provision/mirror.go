@@ -3,6 +3,7 @@ package provision
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -172,6 +173,8 @@ func (c *Cluster) inspect(ctx context.Context, n int) (disks.Copy, error) {
 	return c.on(n).InspectCopy(ctx, disks.Copy{Node: c.Job.Nodes[n].Name, Resource: resource, Volume: volume})
 }
 
+const notConnected = ": the mirror does not connect; check the replication link and the firewalls, and see journalctl -u drbdd"
+
 // awaitConnection returns at once for a single node.
 func (c *Cluster) awaitConnection(ctx context.Context) error {
 	return c.Session.Await(ctx, time.Minute, func() (string, error) {
@@ -179,20 +182,30 @@ func (c *Cluster) awaitConnection(ctx context.Context) error {
 		if err != nil || own.Connected() || len(c.Job.Nodes) == 1 {
 			return "", err
 		}
-		return own.Node + ": the mirror does not connect; check the replication link and the firewalls, and see journalctl -u drbdd", nil
+		return own.Node + notConnected, nil
 	})
 }
 
 // awaitSync waits until all disks are UpToDate. The resync after a power cut covers only the activity log.
+// The service may be stopped meanwhile, so it does not wait long for a mirror that makes no progress.
 func (c *Cluster) awaitSync(ctx context.Context) error {
+	connected := time.Now()
 	return c.Session.Await(ctx, 5*time.Minute, func() (string, error) {
 		for n := range slices.Backward(c.Job.Nodes) { // The peer comes first, so that its loss ends the wait.
 			own, err := c.inspect(ctx, n)
 			if err != nil {
 				return "", err
 			}
+			switch {
+			case own.Connection == "": // It is not yet in the node's files, so it does not start at boot.
+				return "", fmt.Errorf("%s: the mirror is down; that node may have rebooted", own.Node)
+			case own.Connected() || len(c.Job.Nodes) == 1:
+				connected = time.Now()
+			case time.Since(connected) > time.Minute:
+				return "", errors.New(own.Node + notConnected)
+			}
 			if own.State != "UpToDate" || len(c.Job.Nodes) > 1 && own.Replication != "Established" {
-				return fmt.Sprintf("%s: the mirror is %s and its disk is %s; see drbdadm status and journalctl -u drbdd", own.Node, cmp.Or(own.Connection, "down"), cmp.Or(own.State, "detached")), nil
+				return fmt.Sprintf("%s: the mirror is %s and its disk is %s; see drbdadm status and journalctl -u drbdd", own.Node, own.Connection, cmp.Or(own.State, "detached")), nil
 			}
 		}
 		return "", nil

@@ -262,6 +262,9 @@ func (c *call) addHere(ctx context.Context, old *addition) error {
 	if err := a.check(ctx, current); err != nil {
 		return err
 	}
+	if len(conf.Backups) > 0 && a.record.Job.Disk != "" {
+		c.Printf(`Note: the new group has no backup until you repeat "hb backup --restic".`)
+	}
 	return c.concludeAddition(ctx, a.record.service(), a.carryOut(ctx))
 }
 

@@ -122,6 +122,23 @@ func TestAddAGroupWithoutAService(t *testing.T) {
 		}}.explore(t)
 }
 
+func TestAddStartsTheServiceAgainIfThePeerReboots(t *testing.T) {
+	inBubble(t, withNotes, func(t *testing.T, w *hosttest.World) {
+		var rebooted time.Time
+		w.After = func(string) {
+			if rebooted.IsZero() && w.Nodes["a"].Files[config.StateDir+"/"+stopnote.File] != "" {
+				rebooted = time.Now()
+				w.PowerCycle("b")
+			}
+		}
+		_, err := hbWith(w, "a", hosttest.Fault{}, addNotes)
+		if outage := time.Since(rebooted); err == nil || w.RunsOn(notesUnit) != "a" || outage > 10*time.Second {
+			t.Errorf("after %v, the service runs on %q: %v", outage, w.RunsOn(notesUnit), err)
+		}
+		hb(t, w, "a", addNotes)
+	})
+}
+
 type stoppedMachine struct{}
 
 func (stoppedMachine) VerbRuns(string) bool { return false }
