@@ -184,12 +184,28 @@ func (r *record) writes(name string) bool {
 	return found
 }
 
-func (c *Change) writeServices(ctx context.Context) error {
+// writeAndTest lets a service test its new files before the standby gets them, so that a failover meanwhile finds the old ones.
+func (c *Change) writeAndTest() (steps []run.Step) {
+	var standbys []run.Step
 	for _, n := range c.nodes {
-		if err := c.putBack(ctx, n, c.Written, c.ID, wantedArchive); err != nil {
-			return err
+		var own []run.Step
+		if len(c.Written) > 0 {
+			own = append(own, run.Step{Text: "Write " + listPaths(c.Written) + " on " + n.name + ".", Run: func(ctx context.Context) error {
+				c.scan = nil // Remember must look at the new files.
+				return c.putBack(ctx, n, c.Written, c.ID, wantedArchive)
+			}})
+		}
+		untested := len(own)
+		for _, t := range c.tests {
+			if t.node == n.name && (t.node != c.s.Local || len(c.Written) > 0) { // check has run the others.
+				own = append(own, run.Step{Text: "Let " + t.service + " test its files on " + t.node + ".", Run: func(ctx context.Context) error { return c.testService(ctx, t) }})
+			}
+		}
+		if len(own) > untested {
+			steps = append(steps, own...)
+		} else {
+			standbys = append(standbys, own...)
 		}
 	}
-	c.scan = nil // Remember must look at the new files.
-	return nil
+	return append(steps, standbys...)
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/admin/files"
-	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/run"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
@@ -164,16 +163,7 @@ func (c *Change) withRebinds(steps []run.Step, last run.Step, from, to map[strin
 			return nil
 		}})
 	}
-	return append(steps, last.After(func(ctx context.Context) error {
-		if err := c.s.ForgetStop(ctx); err != nil {
-			return err
-		}
-		return c.onAll(func(h host.Host) error { return h.DisarmResume(ctx) })
-	}))
-}
-
-func (c *Change) armResume(ctx context.Context) error {
-	return c.onAll(func(h host.Host) error { return h.ArmResume(ctx, []string{"apply", "--resume", "-y"}) })
+	return append(steps, last.After(c.s.ForgetStop))
 }
 
 func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {

@@ -112,19 +112,11 @@ func (c *Change) Steps() []run.Step {
 			steps = append(steps, run.Step{Text: "Copy the files of the services to " + n.name + ".", Run: func(ctx context.Context) error { return c.copyServices(ctx, n) }})
 		}
 	}
-	if len(c.Written) > 0 {
-		steps = append(steps, run.Step{Text: "Write " + listPaths(c.Written) + " on each node.", Run: c.writeServices})
-	}
 	if paths := c.undonePaths(); c.Undoes != "" && len(paths) > 0 {
 		steps = append(steps, run.Step{Text: "Take back the changes of " + wording.OneLine(List(paths)) + ".", Run: c.undoServices})
 	}
-	for _, t := range c.tests {
-		if t.node != c.s.Local || len(c.Written) > 0 { // check has run the others.
-			steps = append(steps, run.Step{Text: "Let " + t.service + " test its files on " + t.node + ".", Run: func(ctx context.Context) error { return c.testService(ctx, t) }})
-		}
-	}
-	steps = append(steps, c.transition(c.old, c.next)...)
-	if c.Rebinds { // Until the reload, a service whose file names the new virtual IP cannot start after a failover.
+	steps = slices.Concat(steps, c.writeAndTest(), c.transition(c.old, c.next))
+	if c.resumesByItself() {
 		steps[0] = steps[0].After(c.armResume)
 	}
 	for i, step := range steps {
@@ -138,7 +130,7 @@ func (c *Change) Steps() []run.Step {
 				Remember(ctx, c.s, c.conf, c.scan)
 			}
 			c.noteChanged(ctx)
-			return c.advance(ctx, applied)
+			return c.end(ctx, applied)
 		}
 	}
 	return slices.Concat([]run.Step{{Text: "Save the old and the new files on each node.", Run: c.store}}, steps)
@@ -310,6 +302,26 @@ func (c *Change) advance(ctx context.Context, p phase) error {
 	return c.onAll(func(h host.Host) error { return h.AdvanceChange(ctx, c.ID, phaseFile(p)) })
 }
 
+// resumesByItself reports whether a failover could fail while the change is half done. The files of a service are then not
+// yet verified, or they name a virtual IP that the cluster does not have yet.
+func (r *record) resumesByItself() bool {
+	return r.Rebinds || r.Options.Services == allServices && len(r.servicePaths()) > 0
+}
+
+func (c *Change) armResume(ctx context.Context) error {
+	return c.onAll(func(h host.Host) error { return h.ArmResume(ctx, []string{"apply", "--resume", "-y"}) })
+}
+
+// end records the last phase.
+func (c *Change) end(ctx context.Context, p phase) error {
+	if c.resumesByItself() {
+		if err := c.onAll(func(h host.Host) error { return h.DisarmResume(ctx) }); err != nil {
+			return err
+		}
+	}
+	return c.advance(ctx, p)
+}
+
 func (c *Change) fail(ctx context.Context, cause error) error {
 	if ctx.Err() != nil {
 		return cause
@@ -393,7 +405,7 @@ func (c *Change) restore(ctx context.Context) (first error) {
 	if first != nil {
 		return first
 	}
-	return cmp.Or(c.advance(ctx, failed), unhealthy)
+	return cmp.Or(c.end(ctx, failed), unhealthy)
 }
 
 // reread updates n.disk before a rollback, and saves what the operator has edited meanwhile.

@@ -17,6 +17,9 @@ import (
 const largestTree = 64 << 20
 
 func (l *local) ReadTree(_ context.Context, dir string, wanted func(string) bool) (list []Content, _ error) {
+	if _, err := os.Stat(dir); err != nil {
+		return nil, err
+	}
 	size := 0
 	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {

@@ -3,6 +3,7 @@ package verbs
 import (
 	"cmp"
 	"context"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -22,8 +23,8 @@ var applyVerb = verb{
 	Details: `Edit ha.cf, haresources, haext.cf or authkeys in /etc/ha.d, drbd.conf or a file that it includes, drbdd.cf, or a file of a service on one node,
 and then run this verb. It checks the files on all nodes, and shows the differences and their effect.
 It then copies the files, tests changed fence devices, restarts drbdd if it needs that, adjusts the mirrors, and reloads heartbeat, the standby first.
-It restarts a group whose service listens on a virtual IP that was replaced; if the verb is interrupted between the reload and that restart, the status is CRITICAL
-until the unit hb-resume.service has finished the change. It also updates a node that has missed a change.
+It restarts a group whose service listens on a virtual IP that was replaced. It also updates a node that has missed a change.
+If a change of such an address or of a service's file is interrupted, the unit hb-resume.service finishes it or takes it back.
 In maintenance mode it refuses an edit of haresources, which it could not verify. --force overrides that unless a service would have to be restarted.
 
 With DIR, the files come from that directory, such as a Git checkout, and -n shows their effect without writing to a node.
@@ -86,7 +87,9 @@ func (c *call) applyRequest() (r change.Request, _ error) {
 		r.Base = c.absolute(c.value("base"))
 	}
 	if len(c.Args) > 0 {
-		r.Dir = c.absolute(c.Args[0])
+		if r.Dir = c.absolute(c.Args[0]); !path.IsAbs(c.Args[0]) {
+			c.Command = "cd " + quoted(c.workDir) + " && " + c.Command
+		}
 	}
 	for _, value := range c.options["from"] {
 		side, name, _ := strings.Cut(value, ":")

@@ -111,3 +111,25 @@ func TestAddReplacesTheVirtualIPOfTheGroupThatItNames(t *testing.T) {
 		wantText(t, w, "ab", haextCF, "192.0.2.40", false)
 	})
 }
+
+func TestAnInterruptedApplyLeavesNoRejectedFile(t *testing.T) {
+	const line = "apply /git -y"
+	broken := func(t *testing.T) *hosttest.World {
+		w := nginxPair(t)
+		hb(t, w, "a", "apply -y")
+		w.Nodes["a"].Files["/git"+nginxConf] = "invalid\n"
+		return w
+	}
+	inBubble(t, broken, func(t *testing.T, w *hosttest.World) {
+		fails(t, w, line, "nginx on a refuses its files")
+		for request := range w.Trace {
+			w := broken(t)
+			_, _ = hbWith(w, "a", hosttest.Fault{Request: request, Kind: hosttest.Killed}, line)
+			wantText(t, w, "b", nginxConf, "invalid", false) // A failover would work.
+			if resume := w.Nodes["a"].Files[hosttest.ResumeFile]; resume != "" {
+				_, _ = hbWith(w, "a", hosttest.Fault{}, resume)
+			}
+			wantText(t, w, "ab", nginxConf, "invalid", false)
+		}
+	})
+}

@@ -62,7 +62,8 @@ quietly() {
 
 list_snapshots() { ! grep -qs '^[[:blank:]]*snapshot-store' /etc/drbdd.cf || drbdadm snapshots "$1" --json 2>/dev/null || :; }
 
-list_backups() { [ ! -x "$kit/restic" ] || quietly "$kit/restic" snapshots --no-lock --json --tag complete --tag rewrite; }
+# With --json, restic would give its error as JSON too.
+list_backups() { [ ! -x "$kit/restic" ] || "$kit/restic" snapshots --no-lock --json --tag complete --tag rewrite 2>/dev/null || { open_repository && fail "the backups cannot be listed"; }; }
 
 # from_backup ID PATH PATTERN and from_snapshot ID PATH MIRROR create $work/found if they find the path.
 from_backup() {
