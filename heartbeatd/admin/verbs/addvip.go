@@ -42,10 +42,10 @@ func (c *call) replaceVIP(ctx context.Context, current files.Set, old config.Res
 	for _, name := range []string{config.HaresourcesName, config.ExtName} {
 		e.Rewrite(name, func(words []string) []string {
 			for i, w := range words {
-				switch {
-				case w == old.Raw:
+				switch w {
+				case old.Raw:
 					words[i] = word
-				case w == was:
+				case was:
 					words[i] = is
 				default: // This is the URL of a health check.
 					words[i] = strings.NewReplacer("//"+was+"/", "//"+is+"/", "//"+was+":", "//"+is+":").Replace(w)
