@@ -87,8 +87,11 @@ def name_excluded_pages(app: Sphinx, name: str, source: list[str]) -> None:
 def sections(app: Sphinx, page: str) -> list[dict[str, str]]:
     """Return each section of a page, without the text of its subsections."""
     found = []
-    for section in app.env.get_doctree(page).findall(nodes.section):
-        text = " ".join(part.astext() for part in section.children[1:] if not isinstance(part, (nodes.section, nodes.raw)))
+    tree = app.env.get_doctree(page)
+    for markup in list(tree.findall(nodes.raw)):
+        markup.parent.replace(markup, nodes.Text(" "))
+    for section in tree.findall(nodes.section):
+        text = " ".join(part.astext() for part in section.children[1:] if not isinstance(part, nodes.section))
         anchor = "#" + section["ids"][0] if found else ""
         found.append({"url": f"{page}.html{anchor}", "page": app.env.titles[page].astext(), "title": section[0].astext(), "text": " ".join(text.split())})
     return found

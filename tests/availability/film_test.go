@@ -11,7 +11,7 @@ import (
 // This file draws a terminal and a client's commits as an animated SVG without scripts.
 
 const (
-	filmColumns, filmRows = 104, 18
+	filmColumns, filmRows = 104, 24
 	filmWidth, lineHeight = 860, 17
 	terminalTop           = 40
 	clientTop             = terminalTop + filmRows*lineHeight + 16

@@ -65,8 +65,8 @@ func TestRecording(t *testing.T) {
 // film shows the status of a node.
 func (c *cluster) film(f *film, machine string) {
 	c.t.Helper()
-	f.print(time.Now(), "command", machine+"# hb")
-	out, _ := c.Run(time.Minute, machine, "hb") // The status has the exit code of a monitoring plugin.
+	f.print(time.Now(), "command", machine+"# hb status")
+	out, _ := c.Run(time.Minute, machine, "hb", "status") // The status has the exit code of a monitoring plugin.
 	c.t.Log(out)
 	for text := range strings.SplitSeq(strings.TrimSuffix(out, "\n"), "\n") {
 		class := map[string]string{"OK": "ok", "WARNING": "warning"}[strings.Split(text, ":")[0]]

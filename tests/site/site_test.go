@@ -66,8 +66,8 @@ func TestSite(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	checkLinks(t, os.DirFS(dir))
-	if index, err := os.ReadFile(dir + "/searchindex.js"); err != nil || regexp.MustCompile(`"docs/(internals|specs)/`).Match(index) {
-		t.Errorf("the search must leave out the developers' pages: %v", err)
+	if index, err := os.ReadFile(dir + "/searchindex.js"); err != nil || regexp.MustCompile(`"docs/(internals|specs)/|<br />`).Match(index) {
+		t.Errorf("the search must leave out the developers' pages, and markup: %v", err)
 	}
 
 	b, root := browser.Start(t), "file://"+dir+"/"
