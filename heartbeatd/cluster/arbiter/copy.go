@@ -216,7 +216,7 @@ func (t *Tracking) PeerLeaseEnd() time.Time {
 	if t.PeerLease == 0 || t.GrantedAt.IsZero() {
 		return time.Time{}
 	}
-	return t.GrantedAt.Add(quorum.Waits(t.PeerLease))
+	return t.GrantedAt.Add(quorum.WithMargin(t.PeerLease))
 }
 
 // WaiveLeases applies the promise of a node that gives way: it will not continue alone at the end of its peer's lease.

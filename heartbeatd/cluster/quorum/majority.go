@@ -42,9 +42,16 @@ func Confirmed(others []time.Time) time.Time {
 // tenth longer from the receipt of its last packet, which was later. So the one is over before the other, if no clock
 // runs ten per cent faster than another.
 
-// leastMargin allows for a reset that is late, which does not depend on the timings. The worst case is a hung daemon
-// that is killed in its last second: Linux then restarts the watchdog's timer, whose shortest timeout is 1 s.
-const leastMargin = 1100 * time.Millisecond
+// These margins do not depend on the timings.
+const (
+	leastMargin = 800 * time.Millisecond // A node may act a little late.
+	// resetMargin also covers a hung daemon that is killed in its last second. Linux then restarts the watchdog's timer,
+	// whose shortest timeout is 1 s.
+	resetMargin = 1100 * time.Millisecond
+)
+
+// WithMargin is how long others wait for a right of a node to end, which lasts for that time by its own clock.
+func WithMargin(within time.Duration) time.Duration { return within + max(within/10, leastMargin) }
 
 // Waits is how long others wait for a node that has to stop within a time.
-func Waits(within time.Duration) time.Duration { return within + max(within/10, leastMargin) }
+func Waits(within time.Duration) time.Duration { return max(WithMargin(within), within+resetMargin) }
