@@ -104,7 +104,7 @@ func TestBadDayIsTold(t *testing.T) {
 
 // toldCalls are the starts and stops of LabRsc on a node, as "a start".
 func toldCalls(story string, n *lab.Node) (calls []string) {
-	for _, run := range regexp.MustCompile(n.Name()+`  (start|stop)s (.*)`).FindAllStringSubmatch(story, -1) {
+	for _, run := range regexp.MustCompile(n.Name()+`  (start|stop)s ((?:.*,\n)*.*)`).FindAllStringSubmatch(story, -1) {
 		for _, r := range regexp.MustCompile(`LabRsc (\w+)`).FindAllStringSubmatch(run[2], -1) {
 			calls = append(calls, r[1]+" "+run[1])
 		}

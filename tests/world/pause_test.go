@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/quorum"
 )
 
 // TestResumedMachine resumes the active node at various times after its peer has begun to take over.
@@ -15,7 +17,7 @@ func TestResumedMachine(t *testing.T) {
 					config := Arbitrated(setup, uint64(seed))
 					config.Direct, config.Timed = true, true
 					w := newWorld(config, nil)
-					length := (w.base.Deadtime+w.base.Quorum.Time)*111/100 + later
+					length := quorum.Waits(w.base.Deadtime+w.base.Quorum.Time) + second/10 + later
 					if _, err := w.play(func() { resumeAfterFailover(t, w, faults, length) }); err != nil {
 						t.Error(err)
 					}
