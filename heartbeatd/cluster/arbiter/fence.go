@@ -203,12 +203,13 @@ func (f Fence) reached() time.Time {
 }
 
 // RaceDelay returns the time between two ranks. The winner must have cut the power before the loser sends its command,
-// and the nodes declare each other dead up to a keepalive apart.
+// and the nodes declare each other dead up to a keepalive apart. Their devices do not answer equally fast either, which
+// does not depend on the timings.
 func (f Fence) RaceDelay() time.Duration {
 	if f.Delay == 0 || f.DeviceTime == 0 {
 		return f.Delay
 	}
-	return max(f.Delay, f.DeviceTime+min(2*f.Keepalive, f.DeviceTime)+f.PeerLag)
+	return max(f.Delay, f.DeviceTime+min(max(2*f.Keepalive, time.Second), f.DeviceTime)+f.PeerLag)
 }
 
 // LeastLease returns the failover_lease in which a standby can ask the device, wait for its turn and fence. It is zero

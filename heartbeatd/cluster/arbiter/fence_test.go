@@ -179,6 +179,9 @@ func TestAStandbyThatHasJustStartedWaitsLongerForASlowDevice(t *testing.T) {
 	if got := f.RaceDelay(); got != 11*time.Second {
 		t.Errorf("it waits %s", got)
 	}
+	if f.Keepalive /= 4; f.RaceDelay() != 11*time.Second {
+		t.Errorf("with the fast timings, it waits only %s", f.RaceDelay())
+	}
 	if f.DeviceTime = time.Second; f.RaceDelay() != f.Delay {
 		t.Errorf("with a fast device, it waits %s", f.RaceDelay())
 	}
