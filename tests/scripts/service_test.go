@@ -60,7 +60,8 @@ func TestApache(t *testing.T) {
 	syscall.Kill(pid, syscall.SIGKILL) // a crash leaves the pid file behind
 	testkit.Eventually(t, "the server's end", func() bool { return read(fmt.Sprintf("/proc/%d/comm", pid)) == "" })
 	status(t, false, "apache", conf)
-	command(t, "sh", "-c", "pkill -KILL apache2 || :")
+	// The workers keep the port for a moment after the signal.
+	command(t, "timeout", "10", "sh", "-c", "pkill -KILL apache2; while ss -Hltn | grep -q :8088; do sleep 0.05; done")
 	run(t, "apache", conf, "start").ok(t)
 	status(t, true, "apache", conf)
 	run(t, "apache", conf, "stop").ok(t)
