@@ -3,7 +3,6 @@ package daemon
 import (
 	"bytes"
 	"encoding/json"
-	"os"
 	"sync/atomic"
 	"time"
 
@@ -138,9 +137,6 @@ func (k *recordKeeper) reportDropped() {
 // resume finds the number that the run before has given last.
 func (k *recordKeeper) resume() {
 	for _, path := range []string{k.path + ".1", k.path} {
-		if os.Chown(path, -1, k.file.Owner.GID) == nil { // 0.6.0 gave it to root alone.
-			_ = os.Chmod(path, k.file.Mode)
-		}
 		data, _ := infile.Read(path, infile.State) // without a past the count begins
 		k.torn = len(data) > 0 && data[len(data)-1] != '\n'
 		for l := range bytes.Lines(data) {

@@ -92,6 +92,9 @@ func TestNumbersGoOn(t *testing.T) {
 		if got := life(filepath.Join(dir, "r"), t.Errorf, nil, death); got != c.want {
 			t.Errorf("%s: got %.300q, want %q", name, got, c.want)
 		}
+		if st, err := os.Stat(filepath.Join(dir, c.file)); os.Geteuid() == 0 && (err != nil || st.Mode().Perm() != 0o640) {
+			t.Errorf("%s: haclient cannot read a record of 0.6.0: %v", name, err)
+		}
 	}
 }
 

@@ -184,6 +184,11 @@ func (qs *queues) log(r Request) error {
 		return nil
 	}
 	if r.RotateAt > 0 {
+		for _, part := range []string{path, path + ".1"} {
+			if st, err := os.Stat(part); err == nil && r.Owner != nil && st.Mode().Perm() != r.File.Mode && os.Chown(part, r.Owner.UID, r.Owner.GID) == nil {
+				_ = os.Chmod(part, r.File.Mode)
+			}
+		}
 		if st, err := os.Stat(path); err == nil && st.Size() >= r.RotateAt {
 			if err := os.Rename(path, path+".1"); err != nil {
 				return err

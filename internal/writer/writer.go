@@ -43,6 +43,7 @@ type Request struct {
 	Data  []byte `json:",omitempty"`
 	Owner *Owner `json:",omitempty"` // of a log file
 	// RotateAt is the size at which a log file is renamed to its name plus ".1". Such a file is not kept open.
+	// With an Owner, both parts get that owner and the mode, even if they exist.
 	RotateAt int64 `json:",omitempty"`
 
 	Offset   int64  `json:",omitempty"` // OpReadAt and OpWriteAt begin at this byte.
