@@ -65,10 +65,12 @@ list_snapshots() { ! grep -qs '^[[:blank:]]*snapshot-store' /etc/drbdd.cf || drb
 # With --json, restic would give its error as JSON too.
 list_backups() { [ ! -x "$kit/restic" ] || "$kit/restic" snapshots --no-lock --json --tag complete --tag rewrite 2>/dev/null || { open_repository && fail "the backups cannot be listed"; }; }
 
+exists() { [ -e "$1" ] || [ -L "$1" ]; }
+
 # from_backup ID PATH PATTERN and from_snapshot ID PATH MIRROR create $work/found if they find the path.
 from_backup() {
 	quietly "$kit/restic" restore "$1" --no-lock --include "$3" --target "$work/tree" --verify >"$work/output" || fail "$(cat "$work/output")"
-	[ ! -e "$work/tree$2" ] && [ ! -L "$work/tree$2" ] || mv -T "$work/tree$2" "$work/found"
+	! exists "$work/tree$2" || mv -T "$work/tree$2" "$work/found"
 }
 
 # A link above the path could lead out of the snapshot, to the present data.
@@ -88,5 +90,5 @@ fetch() {
 	trap 'rm -rf "$work"; rmdir --ignore-fail-on-non-empty "$dir"' EXIT
 	trap 'exit 1' HUP INT TERM
 	"$@" || exit
-	[ ! -e "$work/found" ] && [ ! -L "$work/found" ] || { mv -T "$work/found" "$target" && sync -f "$dir" && echo found; }
+	! exists "$work/found" || { mv -T "$work/found" "$target" && sync -f "$dir" && echo found; }
 }

@@ -42,6 +42,7 @@ func start(t *testing.T, dir, connection string) *Scheduler {
 		},
 		View:            func() *cluster.View { return nil }, // Only requests step the Scheduler.
 		ReadMirrors:     func(context.Context) (cluster.View, error) { return standbyView(connection), nil },
+		Record:          func(string) {},
 		RestartsInPlace: func() bool { return false },
 	})
 	b.Start()

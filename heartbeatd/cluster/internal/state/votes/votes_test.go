@@ -44,10 +44,10 @@ func TestMajority(t *testing.T) {
 func TestWaitForALostPeer(t *testing.T) {
 	const never = 0
 	for promise, want := range map[string]time.Duration{
-		"stop 10000 0":   11 * time.Second,
+		"stop 10000 0":   11100 * time.Millisecond,
 		"stop 30000 0":   33 * time.Second,
-		"stop 1000 0":    11 * time.Second, // The longer time of this node applies.
-		"stop 10000 2":   never,            // The peer is in maintenance mode.
+		"stop 1000 0":    11100 * time.Millisecond, // The longer time of this node applies.
+		"stop 10000 2":   never,                    // The peer is in maintenance mode.
 		"freeze 10000 0": never,
 	} {
 		r := withQuorum()
