@@ -141,14 +141,14 @@ func (c *Policy) Publish() {
 	}
 }
 
-// settleForks repeats the contest if the peer's clients have become known after its last report. The peer has no reason
-// to send another, because it knows that it wins.
+// settleForks repeats the contest if this node has become the loser after the peer's last report: the peer's clients have
+// become known, or its own no longer count after a resync. The peer has no reason to send another, because it knows that it wins.
 func (c *Policy) settleForks() {
 	if !c.contested || c.life.InMaintenance() || !c.other.Stays() {
 		return
 	}
 	both := c.held & c.other.Claims.Holds.Swap()
-	if own, peers := c.storage.Clients(c.groupsOf(both)...); own < peers {
+	if own, peers := c.storage.Clients(c.groupsOf(both)...); own <= peers && c.classesLost(both) != model.HoldNone {
 		c.audit(c.other)
 	}
 }
