@@ -180,6 +180,9 @@ func (w *World) settled() string {
 			if m.services[g].active {
 				on = append(on, m)
 			}
+			if m.services[g].unfinished { // With failover per-group, a node is stable while it moves a group.
+				why = append(why, fmt.Sprintf("%s is starting or stopping group %d", m, g))
+			}
 		}
 		switch {
 		case len(on) != 1:

@@ -39,6 +39,7 @@ func TestRareSeeds(t *testing.T) {
 		93002852:   "both machines stand still when the faults end",
 		93013411:   "a Primary that stood still hears after the takeover that the peer has its last write",
 		1798452360: "drbddisk is stopped while the promotion of its killed start waits for fencing",
+		1799488827: "the stop of a switchover still hangs when the faults end",
 	} {
 		if _, err := world.Run(world.Draw(seed), nil); err != nil {
 			t.Errorf("%s: %v", corner, err)
