@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-const header = "name\tvalue\tlow\thigh\tunit\truns\tcommit\tcommand\n"
+const header = "name\tvalue\tlow\thigh\tunit\truns\tcommit\thost\tcommand\n"
 
 // Down is the value of an outage that did not end by itself.
 const Down = "down"
@@ -25,10 +25,11 @@ type Figure struct {
 	Value, Low, High string // These are the median and the range. What is not known is empty.
 	Unit             string
 	Runs             int
-	Commit, Command  string
+	Commit, Host     string
+	Command          string
 }
 
-var valid = regexp.MustCompile(`^[a-z0-9@/.-]+(\tdown\t\t|(\t([0-9]+(\.[0-9]+)?)?){3})\t[^\t]+\t[1-9][0-9]{0,5}(\t[^\t]+){2}$`)
+var valid = regexp.MustCompile(`^[a-z0-9@/.-]+(\tdown\t\t|(\t([0-9]+(\.[0-9]+)?)?){3})\t[^\t]+\t[1-9][0-9]{0,5}(\t[^\t]+){3}$`)
 
 // Parse reads the text of the file.
 func Parse(text string) (all []Figure, err error) {
@@ -39,14 +40,14 @@ func Parse(text string) (all []Figure, err error) {
 	for line := range strings.Lines(rows) {
 		line = strings.TrimSuffix(line, "\n")
 		if !valid.MatchString(line) {
-			return nil, fmt.Errorf("line %d: want the eight columns of the header, separated by tabs; only value, low and high may be empty", len(all)+2)
+			return nil, fmt.Errorf("line %d: want the nine columns of the header, separated by tabs; only value, low and high may be empty", len(all)+2)
 		}
 		c := strings.Split(line, "\t")
 		if slices.ContainsFunc(all, func(f Figure) bool { return f.Name == c[0] }) {
 			return nil, fmt.Errorf("line %d: %s is there twice; remove one row", len(all)+2, c[0])
 		}
 		runs, _ := strconv.Atoi(c[5])
-		all = append(all, Figure{c[0], c[1], c[2], c[3], c[4], runs, c[6], c[7]})
+		all = append(all, Figure{c[0], c[1], c[2], c[3], c[4], runs, c[6], c[7], c[8]})
 	}
 	return all, nil
 }
@@ -54,7 +55,7 @@ func Parse(text string) (all []Figure, err error) {
 func format(all []Figure) []byte {
 	text := []byte(header)
 	for _, f := range all {
-		text = fmt.Appendf(text, "%s\t%s\t%s\t%s\t%s\t%d\t%s\t%s\n", f.Name, f.Value, f.Low, f.High, f.Unit, f.Runs, f.Commit, f.Command)
+		text = fmt.Appendf(text, "%s\t%s\t%s\t%s\t%s\t%d\t%s\t%s\t%s\n", f.Name, f.Value, f.Low, f.High, f.Unit, f.Runs, f.Commit, f.Host, f.Command)
 	}
 	return text
 }
@@ -83,10 +84,13 @@ func RecordTimes(times []time.Duration, name ...string) {
 
 // RecordDown records an outage that did not end.
 func RecordDown(name ...string) {
-	update(name, func(f *Figure) { f.Value, f.Low, f.High, f.Runs, f.Commit = Down, "", "", 1, commit() })
+	update(name, func(f *Figure) { f.set(Down, "", "", 1) })
 }
 
-func commit() string { return os.Getenv("FIGURES_COMMIT") }
+func (f *Figure) set(value, low, high string, runs int) {
+	f.Value, f.Low, f.High, f.Runs = value, low, high, runs
+	f.Commit, f.Host = os.Getenv("FIGURES_COMMIT"), os.Getenv("FIGURES_HOST")
+}
 
 func (f *Figure) measure(samples []float64) {
 	n := len(samples)
@@ -96,7 +100,7 @@ func (f *Figure) measure(samples []float64) {
 	_, fraction, _ := strings.Cut(strings.Replace(f.Value, Down, "0.0", 1), ".")
 	text := func(x float64) string { return strconv.FormatFloat(x, 'f', len(fraction), 64) }
 	s := slices.Sorted(slices.Values(samples))
-	f.Value, f.Low, f.High, f.Runs, f.Commit = text((s[(n-1)/2]+s[n/2])/2), text(s[0]), text(s[n-1]), n, commit()
+	f.set(text((s[(n-1)/2]+s[n/2])/2), text(s[0]), text(s[n-1]), n)
 }
 
 var (
