@@ -133,7 +133,7 @@ func (k *checker) witnessHost(state WitnessState) {
 			fmt.Sprintf(`start its container, or run "./heartbeatd --witness --dir=. %d" in its directory; if the key is lost, run "hb witness %s"`, q.Port, q.WitnessAddr()))
 	} else if !state.Answers {
 		k.warn(q.WitnessPos, fmt.Sprintf("witness: %q does not answer (no heartbeatd --witness on port %d?)", q.Witness, q.Port),
-			"start the witness on that host, with the output of hb_keygen --witness in /etc/ha.d/witness/"+k.c.HA.Cluster+"/authkeys")
+			fmt.Sprintf(`run "systemctl start heartbeat-witness" on that host; if it lacks the key, run "hb witness %s"`, q.Witness))
 	}
 	if state.Disk != "" {
 		k.warn(q.WitnessPos, fmt.Sprintf("witness: %q still votes, but its disk needs repair: %s", q.Witness, state.Disk), "repair /var/lib/heartbeat on the witness")

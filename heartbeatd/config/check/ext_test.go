@@ -149,7 +149,7 @@ func TestOneLinkIsNoWarningWithAWitness(t *testing.T) {
 }
 
 func TestAdviceForASilentWitnessFitsItsSetup(t *testing.T) {
-	for witness, want := range map[string]string{"gw": "hb_keygen --witness", "gw:6940": "--witness --dir=. 6940"} {
+	for witness, want := range map[string]string{"gw": "systemctl start heartbeat-witness", "gw:6940": "--witness --dir=. 6940"} {
 		files := configtest.Files("bcast eth0\nnode serv-a serv-b\n", configtest.Auth, "serv-a x\n")
 		files.Ext = configtest.Present("haext.cf", "no_quorum stop\nwitness "+witness+"\n", 0o644)
 		found := check.Files(files, check.Env{Env: config.Env{Hostname: "serv-a"}, Witness: func(*config.Config) check.WitnessState { return check.WitnessState{} }})
