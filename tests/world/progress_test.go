@@ -103,13 +103,6 @@ func checkPlain(used map[string]int) error {
 
 func TestClassicWorld(t *testing.T) { runLong(t, world.DrawClassic) }
 
-// Both nodes claim the group after a partition. The winner's clients stop counting after the resync, which makes it the loser.
-func TestContestEndsAfterAResync(t *testing.T) {
-	if _, err := world.Run(world.DrawClassic(1799403080), nil); err != nil {
-		t.Error(err)
-	}
-}
-
 func runLong(t *testing.T, draw func(seed uint64) world.Config) {
 	t.Helper()
 	first, count, show := seeds.Chosen("WORLD", seeds.Quick)

@@ -243,7 +243,7 @@ const (
 	chooseRemedy     = `connect the mirror, or run "drbdadm primary --force RESOURCE" on the node whose data is to be kept`
 	orForce          = "; " + forceRemedy
 
-	leaseExpired Reason = "PEER was not fenced within failover_lease, and may have written to RESOURCE alone; " + leaseRemedy
+	leaseExpired Reason = "PEER was not fenced in time, and may have written to RESOURCE alone; " + leaseRemedy
 )
 
 // Uncompared is the obstacle of a Consistent or stale copy beside a peer without a disk, unless only that peer is barred.

@@ -60,7 +60,7 @@ func TestMirrorDecide(t *testing.T) {
 		{"peer's lease within the margin", Mirror{}, &Tracking{Copy: primary, PeerLease: 20 * time.Second}, AskPeer, ""},
 		{"late peer", Mirror{}, &Tracking{Copy: primary, PeerLate: true}, Refuse, "late"},
 		{"fenced within the lease", fenced, leased(ago(19)), PeerFenced, "was fenced"},
-		{"fenced too late", fenced, leased(ago(21)), Refuse, "failover_lease"},
+		{"fenced too late", fenced, leased(ago(21)), Refuse, "not fenced in time"},
 		{"no disk", fenced, &Tracking{Copy: Copy{Disk: Unusable}, NoCopy: true}, Refuse, "no usable copy"},
 		{"booted with the vote", elected, &Tracking{Copy: booted, Electable: true}, PeerBarred, "is current"},
 		{"booted without the vote", elected, &Tracking{Copy: booted}, Refuse, "may have written"},
