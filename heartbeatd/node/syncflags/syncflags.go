@@ -27,11 +27,12 @@ const (
 	dirSyncFlag = 0x10000
 )
 
-// Apply gives the directories the flags that their lines ask for. It leaves out those that are not on the mount m.
-func Apply(lines []config.SyncDir, m *mounts.Mount, watch Watch) (err error) {
+// Apply gives the directories the flags that their lines ask for. It leaves out those that are not on the mount m. If that
+// is damaged, it does not search for new databases, because meeting the damage would turn it read-only after each start.
+func Apply(lines []config.SyncDir, m *mounts.Mount, watch Watch, damaged bool) (err error) {
 	options := strings.Split(m.VFSOptions, ",")
 	for _, line := range lines {
-		t := tree{lines: lines, top: line.Dir, xfs: m.FSType == "xfs"}
+		t := tree{lines: lines, top: line.Dir, xfs: m.FSType == "xfs", damaged: damaged}
 		var st unix.Stat_t
 		if unix.Stat(line.Dir, &st) != nil || int(unix.Major(st.Dev)) != m.Major || int(unix.Minor(st.Dev)) != m.Minor {
 			continue
@@ -50,10 +51,11 @@ func Apply(lines []config.SyncDir, m *mounts.Mount, watch Watch) (err error) {
 
 // tree is the directory of one line, without those of other lines and without other file systems.
 type tree struct {
-	lines  []config.SyncDir
-	top    string
-	xfs    bool
-	device uint64
+	lines   []config.SyncDir
+	top     string
+	xfs     bool
+	damaged bool
+	device  uint64
 }
 
 func (t *tree) apply(sync bool, watch Watch) error {
@@ -84,7 +86,7 @@ func (t *tree) apply(sync bool, watch Watch) error {
 		// service has acknowledged until now.
 		return errors.Join(t.setBelow(top, t.top, want), setFlag(top, want), t.setBelow(top, t.top, want), unix.Syncfs(int(top.Fd())))
 	}
-	if want == syncFlag {
+	if want == syncFlag && !t.damaged {
 		return t.releaseStores(top)
 	}
 	return nil

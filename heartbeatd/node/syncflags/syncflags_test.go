@@ -53,7 +53,7 @@ func (v volume) apply(flags string, lines ...string) {
 		list = append(list, config.SyncDir{Dir: v.dir + "/" + dir, Sync: value == "yes"})
 	}
 	table, _ := mounts.Read(mounts.Self)
-	if err := Apply(list, mounts.Holding(table, v.dir), v.watch); err != nil {
+	if err := Apply(list, mounts.Holding(table, v.dir), v.watch, false); err != nil {
 		v.t.Error(err)
 	}
 	for word := range strings.FieldsSeq(flags) {

@@ -50,7 +50,7 @@ func newerData(data string, inUse []string) string {
 		number, _ := strconv.Atoi(filepath.Base(filepath.Dir(dir)))
 		return number
 	}
-	siblings, _ := filepath.Glob(filepath.Join(data, "../../*", filepath.Base(data), "global/pg_control"))
+	siblings, _ := filepath.Glob(filepath.Join(data, "../../[0-9]*", filepath.Base(data), "global/pg_control"))
 	for _, control := range siblings {
 		if dir := filepath.Dir(filepath.Dir(control)); major(data) > 0 && major(dir) > major(data) && !slices.Contains(inUse, dir) {
 			return dir

@@ -62,10 +62,9 @@ func (Accounts) pause(_ time.Time, p *Probe) time.Duration {
 }
 
 func (t *Tracker) ownerTargets(now time.Time, v *cluster.View, g int) []Target {
-	damaged := slices.ContainsFunc(t.probes[g], func(p *Probe) bool { return p.damage.kind != "" }) // ext4 would stop when it meets the damage again.
 	owner := v.Groups[g].Owner
 	switch summary := t.entryOf(now, owner, g).owners; {
-	case !t.Current() || !t.Groups[g].Mirrored || !t.Groups[g].UsesAccounts || slices.Contains(t.Exclude, excludeOwners) || damaged:
+	case !t.Current() || !t.Groups[g].Mirrored || !t.Groups[g].UsesAccounts || slices.Contains(t.Exclude, excludeOwners):
 	case owner == v.Node:
 		return []Target{{Group: g, Aspect: OfOwners}}
 	case summary != "":

@@ -67,7 +67,7 @@ func examine(dir string, write bool, notes string, synced []config.SyncDir, watc
 		_ = fsdamage.Note(notes, dir) // The status reports a state directory that cannot be written.
 		return proof.Space{Outcome: proof.WriteFailed, Error: "it has shut down", Stopped: true}
 	}
-	unsynced := syncflags.Apply(synced, m, watch) // The write test then commits the flags.
+	unsynced := syncflags.Apply(synced, m, watch, fsdamage.Errors(m) > 0) // The write test then commits the flags.
 	s := measure(m, write)
 	s.Errors, s.Stopped = fsdamage.Errors(m), fsdamage.Stopped(m)
 	if unsynced != nil && !s.Stopped {
@@ -93,7 +93,9 @@ func measure(m *mounts.Mount, write bool) proof.Space {
 	if !write {
 		return s
 	}
-	s.Settings = drillstate.StampSettings(dir) // The write then commits the journal, so the standby has what the stamp covers.
+	if fsdamage.Errors(m) == 0 { // The search could meet the damage again, and turn the file system read-only.
+		s.Settings = drillstate.StampSettings(dir) // The write then commits the journal, so the standby has what the stamp covers.
+	}
 	switch err := writeBlock(dir); {
 	case err == nil, errors.Is(err, unix.ENOTDIR): // A bind mount may be a single file.
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):

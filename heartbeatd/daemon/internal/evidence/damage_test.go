@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/catalog"
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/service/fsdamage"
 	"example.org/classicha.git/heartbeatd/status/proof"
 	"example.org/classicha.git/tests/kit/sickfs"
@@ -46,6 +47,28 @@ func TestErrorsOfExt4LastUntilItsRepair(t *testing.T) {
 	want(true, "")
 	sh(unmount + `e2fsck -fy "$1" || e2fsck -fn "$1";` + mount)
 	want(false, "")
+}
+
+// ext4 would turn read-only again, and the service would crash after each start.
+func TestProbesDoNotSearchAnExt4WithErrors(t *testing.T) {
+	testkit.NeedPrograms(t, "debugfs")
+	probes := map[string]proof.Aspect{"owners": proof.OfOwners, "storage": proof.NoAspect}
+	for name, aspect := range probes {
+		t.Run(name, func(t *testing.T) {
+			h, dir, sh := mounted(t)
+			h.plan.Groups[0].Mounts[0].Device, h.observers = "/dev/drbd0", make([]observer, 1)
+			h.plan.Synced = map[string][]config.SyncDir{dir: {{Dir: dir, Sync: true}}}
+			const mount, unmount = `mount -o loop "$1" "$0";`, `umount "$0";`
+			sh(`mkfs.ext4 -q -e remount-ro "$1" 16M;` + mount + `mkdir "$0/old"`)
+			defer sh(unmount)
+			h.space(t.Context(), dir) // It sets the flags.
+			sh(unmount + `debugfs -w -R "clri old" "$1";` + mount + `! ls "$0/old" || exit;` + unmount + mount)
+			result := h.Probe(t.Context(), proof.Target{Aspect: aspect, Dir: dir})
+			if fault, stopped := h.StorageFault(t.Context(), 0); stopped != "" {
+				t.Errorf("the probe gives %+v, and then the file system is %q", result, fault)
+			}
+		})
+	}
 }
 
 func TestShutdownOfXFSIsNoted(t *testing.T) {

@@ -74,7 +74,7 @@ func runObserver(argument string) {
 	case r.Files != nil:
 		err = out.Encode(writes.Observe(ctx, *r.Files))
 	case r.Owners != nil:
-		err = out.Encode(accounts.IDs(r.Owners))
+		err = out.Encode(accounts.IDs(slices.DeleteFunc(r.Owners, isDamaged)))
 	case r.Closes != nil:
 		err = reportCloses(r.Closes, out)
 	case r.Ports != nil:

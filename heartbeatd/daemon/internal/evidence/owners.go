@@ -3,9 +3,12 @@ package evidence
 import (
 	"cmp"
 	"context"
+	"path/filepath"
 
 	"example.org/classicha.git/heartbeatd/service/accounts"
+	"example.org/classicha.git/heartbeatd/service/fsdamage"
 	"example.org/classicha.git/heartbeatd/status/proof"
+	"example.org/classicha.git/internal/mounts"
 )
 
 func (h *Host) dataOwners(ctx context.Context, group int) proof.Owners {
@@ -28,6 +31,14 @@ func (h *Host) dataOwners(ctx context.Context, group int) proof.Owners {
 		return proof.Owners{Error: err.Error()}
 	}
 	return proof.Owners{Summary: summary}
+}
+
+// isDamaged reports whether ext4 has recorded errors. A walk could meet them again, and turn the file system read-only.
+func isDamaged(dir string) bool {
+	resolved, _ := filepath.EvalSymlinks(dir) // A missing directory is not walked either way.
+	table, _ := mounts.Read(mounts.Self)
+	m := mounts.Holding(table, resolved)
+	return m != nil && fsdamage.Errors(m) > 0
 }
 
 func compareAccounts(ctx context.Context, summary string) proof.Accounts {
