@@ -121,23 +121,30 @@ func losePackets(percent int) effect {
 	}
 }
 
-// lossyRemedy is that of the runbook for a lossy active node. The test reads it there.
-var lossyRemedy = regexp.MustCompile("(?s)\n## A node loses packets\n.*?```text\n(.*?)```")
+// lossyRemedy is that of the runbook for a lossy active node, first for the standby. The test reads it there.
+var lossyRemedy = regexp.MustCompile("(?s)\n## A node loses packets\n.*?On the standby, run `(.*?)`.*?```text\n(.*?)```")
 
-// followAdvice holds the clients back, lets the mirror catch up, and takes the lossy node off the network.
+// followAdvice waits until the standby is outdated. It then holds the clients back, lets the mirror catch up, and takes
+// the lossy node off the network.
 func followAdvice(c *cluster, m *machines.Machine, on bool) error {
 	if !on {
+		_ = c.onBoth(func(m *machines.Machine) error { return shell(m, "drbdadm adjust all") }) // A node may be booting.
 		return shell(m, "ip link set eth0 up")
 	}
-	if !testkit.Poll(time.Minute, func() bool { return shell(m, "hb status -v | grep -q a-node-loses-packets") == nil }) {
-		return fmt.Errorf("the status does not name the lossy node:\n%s", c.status())
+	for _, sign := range []string{"hb status -v | grep -q a-node-loses-packets", "drbdadm dstate all | grep -q /Outdated"} {
+		if !testkit.Poll(time.Minute, func() bool { return shell(m, sign) == nil }) {
+			return fmt.Errorf("%q fails on the lossy node:\n%s", sign, c.status())
+		}
 	}
 	runbook, err := os.ReadFile("../../docs/recovery/runbook.md")
 	must(c.t, err)
 	must(c.t, stopBalancer(c, m, true))
-	began := time.Now()
-	out, code := c.Run(4*time.Minute, m.Name(), "sh", "-c", string(lossyRemedy.FindSubmatch(runbook)[1]))
-	c.t.Logf("the remedy has ended with %d after %v: %s", code, time.Since(began), out)
+	remedy, began := lossyRemedy.FindStringSubmatch(string(runbook)), time.Now()
+	c.run(c.peer(m).Name(), remedy[1])
+	if out, code := c.Run(15*time.Minute, m.Name(), "sh", "-c", remedy[2]); code != 0 {
+		return fmt.Errorf("the remedy has ended with %d after %v: %s", code, time.Since(began), out)
+	}
+	c.t.Logf("the remedy took %v", time.Since(began))
 	return stopBalancer(c, m, false)
 }
 
