@@ -20,7 +20,7 @@ func causeFault(f *fresh, b manual.Block) manual.Block {
 		f.expect("serv-b", `set -e; mkdir /var/lib/postgresql/old; echo text >/var/lib/postgresql/old/report
 			hb stop postgresql -y; drbdadm primary r0; debugfs -w -R "clri old/report" /dev/drbd0; drbdadm secondary r0`, 0, "")
 		// The comparison of the owners meets the damage, but only once. That start fails if PostgreSQL crashes early enough.
-		f.expect("serv-b", "hb start postgresql -y; hb stop postgresql -y", 0, "read-only file system|needs fsck")
+		f.expect("serv-b", "! hb start postgresql -y | tee /dev/stderr | grep 'Done. CRITICAL' && hb stop postgresql -y", 0, "read-only file system|needs fsck")
 		f.expect("serv-b", `set -e; hb start postgresql -y; hb move postgresql serv-a -y; hb move postgresql serv-b -y
 			sleep 5; touch /var/lib/postgresql/old`, 0, "")
 		f.expect("serv-b", "du -s /var/lib/postgresql", 1, "needs cleaning")

@@ -110,17 +110,28 @@ It refuses to take back a verb that has done more than edit files, such as "hb a
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, change.Undo(ctx, c.Session)) },
 }
 
+// settlePause is the time between the requests with which conclude waits for the status OK.
+const settlePause = 300 * time.Millisecond
+
 // conclude prints the status after a verb has succeeded, which includes that the groups work.
 func (c *call) conclude(ctx context.Context, err error) error {
 	if err != nil || c.Preview {
 		return err
 	}
+	expected := c.expected
 	if err := c.requireWorking(ctx); err != nil {
 		return err
 	}
 	v, err := c.status(ctx)
-	for try := 0; try < 10 && err == nil && v.Health.Severity != health.OK && pace.Sleep(ctx, 300*time.Millisecond); try++ {
+	for try := 0; try < 10 && err == nil && v.Health.Severity != health.OK && pace.Sleep(ctx, settlePause); try++ {
 		v, err = c.status(ctx) // The peer's report may be on its way.
+	}
+	if err == nil && v.Health.Severity != health.OK { // A group may have failed meanwhile.
+		c.expected = expected
+		if err := c.requireWorking(ctx); err != nil {
+			return err
+		}
+		v, err = c.status(ctx)
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

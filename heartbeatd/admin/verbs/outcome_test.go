@@ -142,6 +142,22 @@ func TestMoveWaitsUntilTheGroupIsKnownToBeReachable(t *testing.T) {
 	})
 }
 
+func TestStartFailsIfTheServiceBreaksWhileTheStatusSettles(t *testing.T) {
+	inBubble(t, proven, func(t *testing.T, w *hosttest.World) {
+		hb(t, w, "a", "stop db -y")
+		a := w.Nodes["a"]
+		a.Troubles = []problem.Trouble{{Kind: proof.KindUnsynced, Subject: "drbddisk::r0", Text: "a warning"}}
+		var last time.Time
+		w.After = func(string) {
+			if time.Since(last) == settlePause {
+				a.Proofs = proofsWith(proof.Service, proof.Failed)
+			}
+			last = time.Now()
+		}
+		fails(t, w, "start db -y", "db is down on a")
+	})
+}
+
 func TestTuneIsNotBlamedForWhatItsProofsReveal(t *testing.T) {
 	inBubble(t, upgradable, func(t *testing.T, w *hosttest.World) {
 		w.Nodes["a"].OnlyLocalhost, w.Nodes["a"].Proofs = []string{"db"}, proofsWith(proof.Reachable, proof.Off)
