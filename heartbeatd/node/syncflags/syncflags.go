@@ -28,17 +28,25 @@ const (
 )
 
 // Apply gives the directories the flags that their lines ask for. It leaves out those that are not on the mount m. If that
-// is damaged, it does not search for new databases, because meeting the damage would turn it read-only after each start.
+// is damaged, it walks no directory, because meeting the damage would turn it read-only after each start. Where flags are
+// missing, it then makes the whole file system synchronous until the next mount.
 func Apply(lines []config.SyncDir, m *mounts.Mount, watch Watch, damaged bool) (err error) {
 	options := strings.Split(m.VFSOptions, ",")
 	for _, line := range lines {
-		t := tree{lines: lines, top: line.Dir, xfs: m.FSType == "xfs", damaged: damaged}
+		t := tree{lines: lines, top: line.Dir, xfs: m.FSType == "xfs"}
 		var st unix.Stat_t
 		if unix.Stat(line.Dir, &st) != nil || int(unix.Major(st.Dev)) != m.Major || int(unix.Minor(st.Dev)) != m.Minor {
 			continue
 		}
 		t.device = st.Dev
-		failure := t.apply(line.Sync, watch)
+		var failure error
+		switch {
+		case !damaged:
+			failure = t.apply(line.Sync, watch)
+		case slices.Contains(options, "sync"), slices.Contains(options, "ro"): // A remount would make ext4 writable.
+		case line.Sync && lacksFlag(line.Dir):
+			failure = remountSync(m.Mountpoint)
+		}
 		if failure == nil && line.Sync && t.xfs && !slices.Contains(options, "dirsync") && !slices.Contains(options, "sync") {
 			failure = errors.New("XFS is not mounted with dirsync yet, so a crash can undo a rename")
 		}
@@ -49,13 +57,37 @@ func Apply(lines []config.SyncDir, m *mounts.Mount, watch Watch, damaged bool) (
 	return err
 }
 
+func lacksFlag(dir string) bool {
+	top, err := os.OpenFile(path.Clean(dir), os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return true
+	}
+	defer func() { _ = top.Close() }()
+	has, _ := unix.IoctlGetUint32(int(top.Fd()), unix.FS_IOC_GETFLAGS) // Flags that cannot be read are missing.
+	return has&syncFlag == 0 && !isStore(top)
+}
+
+// remountSync keeps the other options. The sync covers what the service has acknowledged until now.
+func remountSync(mountpoint string) error {
+	top, err := os.Open(path.Clean(mountpoint))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = top.Close() }()
+	fd, err := unix.Fspick(int(top.Fd()), "", unix.FSPICK_EMPTY_PATH|unix.FSPICK_CLOEXEC)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = unix.Close(fd) }()
+	return errors.Join(unix.FsconfigSetFlag(fd, "sync"), unix.FsconfigReconfigure(fd), unix.Syncfs(int(top.Fd())))
+}
+
 // tree is the directory of one line, without those of other lines and without other file systems.
 type tree struct {
-	lines   []config.SyncDir
-	top     string
-	xfs     bool
-	damaged bool
-	device  uint64
+	lines  []config.SyncDir
+	top    string
+	xfs    bool
+	device uint64
 }
 
 func (t *tree) apply(sync bool, watch Watch) error {
@@ -86,7 +118,7 @@ func (t *tree) apply(sync bool, watch Watch) error {
 		// service has acknowledged until now.
 		return errors.Join(t.setBelow(top, t.top, want), setFlag(top, want), t.setBelow(top, t.top, want), unix.Syncfs(int(top.Fd())))
 	}
-	if want == syncFlag && !t.damaged {
+	if want == syncFlag {
 		return t.releaseStores(top)
 	}
 	return nil

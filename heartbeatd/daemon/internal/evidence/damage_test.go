@@ -52,21 +52,30 @@ func TestErrorsOfExt4LastUntilItsRepair(t *testing.T) {
 // ext4 would turn read-only again, and the service would crash after each start.
 func TestProbesDoNotSearchAnExt4WithErrors(t *testing.T) {
 	testkit.NeedPrograms(t, "debugfs")
-	probes := map[string]proof.Aspect{"owners": proof.OfOwners, "storage": proof.NoAspect}
-	for name, aspect := range probes {
+	probes := map[string]struct {
+		aspect                 proof.Aspect
+		before, damaged, after string // These scripts run before and after the damage, and after the probe.
+	}{
+		"owners":        {proof.OfOwners, "", "", ""},
+		"storage":       {proof.NoAspect, "", "", `! findmnt -O sync "$0"`},
+		"without flags": {proof.NoAspect, `chattr -S "$0";`, "", `findmnt -O sync,errors=remount-ro,nodev "$0"`},
+		"read-only":     {proof.NoAspect, `chattr -S "$0";`, `mount -o remount,ro "$0"`, `findmnt -no FS-OPTIONS "$0" | grep ^ro,`},
+	}
+	for name, probe := range probes {
 		t.Run(name, func(t *testing.T) {
 			h, dir, sh := mounted(t)
 			h.plan.Groups[0].Mounts[0].Device, h.observers = "/dev/drbd0", make([]observer, 1)
 			h.plan.Synced = map[string][]config.SyncDir{dir: {{Dir: dir, Sync: true}}}
-			const mount, unmount = `mount -o loop "$1" "$0";`, `umount "$0";`
-			sh(`mkfs.ext4 -q -e remount-ro "$1" 16M;` + mount + `mkdir "$0/old"`)
+			const mount, unmount = `mount -o loop,nodev,errors=remount-ro "$1" "$0";`, `umount "$0";`
+			sh(`mkfs.ext4 -q "$1" 16M;` + mount + `mkdir "$0/old"`)
 			defer sh(unmount)
 			h.space(t.Context(), dir) // It sets the flags.
-			sh(unmount + `debugfs -w -R "clri old" "$1";` + mount + `! ls "$0/old" || exit;` + unmount + mount)
-			result := h.Probe(t.Context(), proof.Target{Aspect: aspect, Dir: dir})
-			if fault, stopped := h.StorageFault(t.Context(), 0); stopped != "" {
+			sh(probe.before + unmount + `debugfs -w -R "clri old" "$1";` + mount + `! ls "$0/old" || exit;` + unmount + mount + probe.damaged)
+			result := h.Probe(t.Context(), proof.Target{Aspect: probe.aspect, Dir: dir})
+			if fault, stopped := h.StorageFault(t.Context(), 0); stopped != "" && probe.damaged == "" {
 				t.Errorf("the probe gives %+v, and then the file system is %q", result, fault)
 			}
+			sh(probe.after)
 		})
 	}
 }
