@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"net/netip"
 	"path"
+	"strconv"
 	"strings"
 	"time"
 
@@ -122,7 +123,7 @@ func (h *twin) Lock(ctx context.Context, title string) (release func(), holder s
 	if err != nil || holder != "" {
 		return nil, holder, err
 	}
-	h.lockHolder = title
+	h.lockHolder = strconv.Quote(title)
 	return func() { h.lockHolder = "" }, "", nil
 }
 

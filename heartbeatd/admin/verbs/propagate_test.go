@@ -64,7 +64,7 @@ func TestPropagateHasTheLockOfTheVerbs(t *testing.T) {
 		rewrite(w, "a", haCF, "warntime 5", "warntime 4")
 		holder := ""
 		propagateTo(w, hosttest.Fault{}, func(ctx context.Context, network host.Network) { holder, _ = network.Local().LockHolder(ctx, 0) })
-		if holder != "ha_propagate" {
+		if holder != `"ha_propagate"` {
 			t.Errorf("the lock belongs to %q", holder)
 		}
 	})
