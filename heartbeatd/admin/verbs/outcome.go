@@ -160,7 +160,7 @@ func canProve(v cluster.View, g cluster.GroupView, p cluster.ProofView) bool {
 
 // causeOf returns a colon and the worst problem of a group, or "".
 func causeOf(v cluster.View, g cluster.GroupView) string {
-	concerns := func(p overview.Problem) bool { return p.Subject == g.Key }
+	concerns := func(p overview.Problem) bool { return overview.Names(p.Subject, g) }
 	for _, p := range overview.Of(v).Problems {
 		if concerns(p) && !problem.Of(p.Kind).Is(problem.Foresight) || slices.ContainsFunc(p.Effects, concerns) {
 			return ": " + p.Text
@@ -223,7 +223,8 @@ func wayBack(v cluster.View, g cluster.GroupView, node string) string {
 
 // awaitExpected fails unless the groups come to meet the expectations.
 func (c *call) awaitExpected(ctx context.Context, e expectations) error {
-	began, sound := time.Now(), time.Now()
+	began := time.Now()
+	sound := began.Add(proof.Interval) // A fault that shows at once may have been repaired since its last probe.
 	return c.Await(ctx, 2*proofTime, func() (string, error) {
 		worst, err := c.worstShortfall(ctx, e)
 		if err != nil && time.Since(began) > proofTime {

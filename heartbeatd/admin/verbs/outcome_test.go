@@ -158,6 +158,24 @@ func TestStartFailsIfTheServiceBreaksWhileTheStatusSettles(t *testing.T) {
 	})
 }
 
+func TestStartWaitsUntilAProbeHasSeenTheRepair(t *testing.T) {
+	inBubble(t, proven, func(t *testing.T, w *hosttest.World) {
+		a := w.Nodes["a"]
+		a.Proofs = proofsWith(proof.Storage, proof.Failed)
+		a.Proofs[2].Mounts = []string{"/data"}
+		a.Troubles = []problem.Trouble{{Kind: proof.KindFull, Subject: "/data", Text: "/data is full"}}
+		fails(t, w, "start db -y", "db is down on a: /data is full")
+
+		probed := time.Now().Add(10 * time.Second)
+		w.After = func(string) {
+			if time.Now().After(probed) {
+				a.Proofs, a.Troubles = proofsWith("", ""), nil
+			}
+		}
+		hb(t, w, "a", "start db -y")
+	})
+}
+
 func TestTuneIsNotBlamedForWhatItsProofsReveal(t *testing.T) {
 	inBubble(t, upgradable, func(t *testing.T, w *hosttest.World) {
 		w.Nodes["a"].OnlyLocalhost, w.Nodes["a"].Proofs = []string{"db"}, proofsWith(proof.Reachable, proof.Off)

@@ -145,8 +145,11 @@ func (f *facts) node(name string) cluster.NodeView {
 
 // group takes the key of a group, or the mount point of one of its file systems.
 func (f *facts) group(key string) cluster.GroupView {
-	return first(f.Groups, func(g cluster.GroupView) bool { return g.Key == key || mounts(g, key) })
+	return first(f.Groups, func(g cluster.GroupView) bool { return Names(key, g) })
 }
+
+// Names reports whether the subject of a problem is a group or one of its file systems.
+func Names(subject string, g cluster.GroupView) bool { return g.Key == subject || mounts(g, subject) }
 
 func (f *facts) mirror(name string) model.MirrorView {
 	return first(f.Mirrors, func(m model.MirrorView) bool { return m.Name == name })

@@ -13,9 +13,12 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 )
 
+// Interval is the longest pause of a probe whose failure counts as an outage.
+const Interval = 10 * time.Second
+
 // These are the pauses between two runs of a probe.
 const (
-	afterPass    = 10 * time.Second
+	afterPass    = Interval
 	afterDoubt   = time.Second
 	afterProblem = 5 * time.Second
 )
