@@ -1,11 +1,13 @@
 package verbs
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
@@ -84,6 +86,26 @@ func TestRollingStopsWhenAGroupReturnsAfterAFailedStart(t *testing.T) {
 	inBubble(t, proven, func(t *testing.T, w *hosttest.World) {
 		w.Nodes["b"].Units["db.service"].Broken = true
 		fails(t, w, "rolling upgrade -y", "Group db is on a, as before", "leaves a as it is")
+		wantUnpatched(t, w)
+		runs("db", "a")(t, w)
+	})
+}
+
+func TestRollingStopsWhenAGroupReturnsWhileItWaitsForTheProofs(t *testing.T) {
+	inBubble(t, proven, func(t *testing.T, w *hosttest.World) {
+		b, onA := w.Nodes["b"], time.Now()
+		b.OnlyLocalhost = []string{"db"}
+		w.After = func(string) {
+			if w.RunsOn("db.service") != "b" {
+				onA = time.Now()
+			} else if time.Since(onA) > 6*time.Second {
+				w.After = nil
+				_ = w.Run("b", hosttest.Fault{}, func(ctx context.Context, network host.Network) error {
+					return network.Local().Switchover(ctx, host.Switchover{Groups: "foreign", Away: true, Force: true})
+				})
+			}
+		}
+		fails(t, w, "rolling upgrade -y", "group db has returned to a", "leaves a as it is")
 		wantUnpatched(t, w)
 		runs("db", "a")(t, w)
 	})

@@ -216,7 +216,21 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 			return err
 		}
 	}
-	return r.awaitRecovery(ctx)
+	if err := r.awaitRecovery(ctx); err != nil {
+		return err
+	}
+	return r.requireEmpty(ctx, node)
+}
+
+// requireEmpty finds a group that has failed over to its old node while the verb was waiting.
+func (r *rollout) requireEmpty(ctx context.Context, node string) error {
+	v, err := r.View(ctx, node)
+	for _, g := range v.Groups {
+		if g.Owner == node && g.State != "stopped" {
+			return leftAlone(fmt.Errorf(`group %s has returned to %s; see "hb timeline"`, g.Label(), node), node)
+		}
+	}
+	return err
 }
 
 // switchOver never moves a group back, because a service that has started may have converted its data. The cluster itself
