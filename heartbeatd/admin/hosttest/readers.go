@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/catalog/fence"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -33,6 +34,7 @@ type Readers struct {
 	Packaged      []string                 // These files belong to a package, so they are not copied.
 	OnlyLocalhost []string                 // These services do not listen on a virtual IP.
 	Proofs        []cluster.ProofView      // Each group that runs here has these.
+	Checks        []model.CheckView        // These are the monitors on this node.
 	Ages          map[string]time.Duration // This is how long ago a file was changed. By default, that is now.
 	SyncsEachFile []string                 // These are the results of SlowRecoveries.
 	BMCSecret     string                   // If it is set, the node's fence devices answer only to this password.

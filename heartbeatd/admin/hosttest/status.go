@@ -56,6 +56,7 @@ func (w *World) view(n *Node) cluster.View {
 	if conf.Ext.Encrypt.On() {
 		v.Encryption = &cluster.EncryptionView{Active: true}
 	}
+	v.Checks = n.Checks
 	w.showWitness(&v, conf)
 	for _, g := range conf.Resources.Groups {
 		w.showGroup(&v, n, g)

@@ -101,6 +101,13 @@ func (e expectations) answerFor(v cluster.View, g cluster.GroupView) {
 	}
 }
 
+// worksOn records the node on which a group has last worked.
+func (e expectations) worksOn(v cluster.View, g cluster.GroupView, node string) {
+	found := e[groupID(v, g)]
+	found.Node = node
+	e[groupID(v, g)] = found
+}
+
 // shortfall says how far a group is from its expectation.
 type shortfall struct {
 	grade grade

@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/admin/host"
 	"example.org/classicha.git/heartbeatd/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/proof"
 )
@@ -109,6 +110,35 @@ func TestRollingStopsWhenAGroupReturnsWhileItWaitsForTheProofs(t *testing.T) {
 		wantUnpatched(t, w)
 		runs("db", "a")(t, w)
 	})
+}
+
+// The service passes its proofs on the upgraded node, and breaks 20 s later.
+func TestRollingWatchesTheUpgradedNode(t *testing.T) {
+	for want, breaks := range map[string]func(*hosttest.Node){
+		"db has failed on b: it has crashed": func(n *hosttest.Node) { // It is restarted at once.
+			n.Checks = []model.CheckView{{Resource: "db", Group: "drbddisk::r0", Node: "b", State: "good", Failed: time.Now(), Reason: "it has crashed"}}
+		},
+		"storage is failed": func(n *hosttest.Node) { n.Proofs = proofsWith(proof.Storage, proof.Failed) },
+	} {
+		inBubble(t, proven, func(t *testing.T, w *hosttest.World) {
+			b, onA := w.Nodes["b"], time.Now()
+			w.After = func(string) {
+				if w.RunsOn("db.service") != "b" {
+					onA = time.Now()
+				} else if time.Since(onA) > 20*time.Second {
+					w.After = nil
+					breaks(b)
+				}
+			}
+			fails(t, w, "rolling upgrade -y", want, "hb move db a --force", "leaves a as it is")
+			wantUnpatched(t, w)
+
+			b.Proofs = proofsWith("", "")
+			time.Sleep(time.Second)
+			hb(t, w, "a", "rolling upgrade -y") // A failure before the repair does not count.
+			upgraded(0)(t, w)
+		})
+	}
 }
 
 func TestRollingAcceptsAProofThatHadNotPassed(t *testing.T) {

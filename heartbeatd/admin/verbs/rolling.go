@@ -26,8 +26,8 @@ var rollingVerb = verb{
 	Name: "rolling", Operands: "[COMMAND]", Summary: "patch or reboot one node after the other",
 	Details: `For each node, the standby first, this verb switches the groups away, runs COMMAND with sh as root and without input,
 restarts heartbeatd and drbdd if their programs have been replaced, waits until the status is OK, and runs the automatic standby drills there. It stops at the first failure.
-After each switchover, it waits for the proofs that the service works, is reachable and can store data. If one fails that had passed before, the verb leaves the node that still
-has the old software alone, exits with 1, and prints the way back. It does not move the group back, because a new version may have converted the data; only a group whose start fails returns by itself.
+After each switchover, it waits for the proofs that the service works, is reachable and can store data. It watches the services for 30 s before it changes the next node.
+If a service or a proof that had passed before fails, the verb leaves that node alone, exits with 1, and prints the way back. It does not move the group back, because a new version may have converted the data; only a group whose start fails returns by itself.
 It does not begin while a group is down or unreachable.
 If you repeat the same command within a day, it skips what is done. The groups are not moved back.
 Files that COMMAND changes differ between the nodes until the last one is done, and that does not hold the groups back.
@@ -50,6 +50,8 @@ The verb cannot see that node return, and exits with 3; the node runs its drills
 const (
 	bootTime     = 20 * time.Minute
 	recoveryTime = 5 * time.Minute
+	// watchTime is how long the services must work on the changed nodes before the next node is changed.
+	watchTime = 30 * time.Second
 )
 
 // rollingProgress is what a repeated command needs to know.
@@ -119,8 +121,8 @@ func (c *call) rolling(ctx context.Context) error {
 		}
 	}
 	var steps []run.Step
-	for _, node := range r.order(v) {
-		steps = append(steps, r.stepsFor(node)...)
+	for i, node := range r.order(v) {
+		steps = append(steps, r.stepsFor(node, len(r.progress.Done)+i)...)
 	}
 	return c.Do(ctx, steps)
 }
@@ -158,13 +160,16 @@ func (r *rollout) order(v cluster.View) []string {
 	return nodes
 }
 
-func (r *rollout) stepsFor(node string) (steps []run.Step) {
+func (r *rollout) stepsFor(node string, nodesBefore int) (steps []run.Step) {
 	add := func(text string, do func(context.Context, string) error) {
 		steps = append(steps, run.Step{Text: fmt.Sprintf(text, node), Run: func(ctx context.Context) error { return do(ctx, node) }})
 	}
 	begun := r.progress.Boots[node] != ""
 	if !begun {
 		add("Switch the groups of %s over, if it runs any.", r.evacuate)
+	}
+	if !begun && nodesBefore > 0 {
+		add(fmt.Sprintf("Watch the services for %.0f s before changing %%s.", watchTime.Seconds()), r.watch)
 	}
 	if !begun && len(r.Args) > 0 {
 		add("Run the command on %s.", r.runCommand)
@@ -219,18 +224,62 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 	if err := r.awaitRecovery(ctx); err != nil {
 		return err
 	}
-	return r.requireEmpty(ctx, node)
+	if v, err = r.View(ctx, node); err != nil {
+		return err
+	}
+	return requireEmpty(v, node)
+}
+
+// watch finds a service that passes its proofs on a changed node, and fails soon afterwards. It reads the time of
+// the last failure, because a restart can be over between two looks at the status.
+func (r *rollout) watch(ctx context.Context, node string) error {
+	began := time.Now()
+	err := r.Await(ctx, recoveryTime, func() (string, error) {
+		for _, changed := range r.progress.Done {
+			v, err := r.View(ctx, changed)
+			if err != nil {
+				return err.Error(), nil
+			}
+			for _, g := range v.Groups {
+				for _, c := range v.Checks {
+					if c.Node == changed && c.Group == g.Key && v.Now.Sub(c.Failed) < time.Since(began) {
+						return "", fmt.Errorf("%s has failed on %s: %s%s", c.Resource, changed, c.Reason, wayBack(v, g, r.progress.Expected[groupID(v, g)].Node))
+					}
+				}
+			}
+		}
+		if left := watchTime - time.Since(began); left > 0 {
+			return fmt.Sprintf("%.0f s are left", left.Seconds()), nil
+		}
+		return "", nil
+	})
+	if err != nil {
+		return leftAlone(err, node)
+	}
+	v, err := r.status(ctx)
+	if err == nil {
+		err = requireEmpty(v, node)
+	}
+	if err == nil {
+		err = r.requireProofs(ctx, node)
+	}
+	if err != nil {
+		return err
+	}
+	for _, g := range v.Groups {
+		r.progress.Expected.worksOn(v, g, g.Owner)
+	}
+	return r.save(ctx)
 }
 
 // requireEmpty finds a group that has failed over to its old node while the verb was waiting.
-func (r *rollout) requireEmpty(ctx context.Context, node string) error {
-	v, err := r.View(ctx, node)
+func requireEmpty(v cluster.View, node string) error {
 	for _, g := range v.Groups {
 		if g.Owner == node && g.State != "stopped" {
 			return leftAlone(fmt.Errorf(`group %s has returned to %s; see "hb timeline"`, g.Label(), node), node)
 		}
 	}
-	return err
+	return nil
 }
 
 // switchOver never moves a group back, because a service that has started may have converted its data. The cluster itself
@@ -250,13 +299,10 @@ func (r *rollout) switchOver(ctx context.Context, v cluster.View, g cluster.Grou
 			return leftAlone(fmt.Errorf("%w%s", err, wayBack(after, now, g.Owner)), g.Owner)
 		}
 	}
-	if err := r.requireProofs(ctx, g.Owner); err != nil {
-		return err
+	if err := r.requireProofs(ctx, g.Owner); err != nil || slices.Contains(r.progress.Done, target) {
+		return err // On a changed node, the group has yet to be watched.
 	}
-	id := groupID(v, g)
-	proven := r.progress.Expected[id]
-	proven.Node = target
-	r.progress.Expected[id] = proven
+	r.progress.Expected.worksOn(v, g, target)
 	return r.save(ctx)
 }
 
