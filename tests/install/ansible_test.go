@@ -17,7 +17,7 @@ import (
 type playbook struct{ *fresh }
 
 const (
-	fileServers = `for s in one:8081 two:8082; do printf '%s\n' [Service] StateDirectory=${s%:*} "ExecStart=/usr/bin/python3 -m http.server -d /var/lib/${s%:*} ${s#*:}" \
+	fileServers = `for s in one:8081 two:8082; do printf '%s\n' [Service] Type=exec StateDirectory=${s%:*} "ExecStart=/usr/bin/python3 -m http.server -d /var/lib/${s%:*} ${s#*:}" \
 		[Install] WantedBy=multi-user.target >/etc/systemd/system/${s%:*}.service; done; mkdir -p /etc/one; echo first >/etc/one/conf; systemctl daemon-reload`
 	twoGroups = `heartbeatd_package: /root/heartbeatd.deb
 heartbeatd_drbdd_package: /root/drbdd.deb
