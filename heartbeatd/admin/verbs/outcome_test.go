@@ -141,6 +141,24 @@ func TestRollingWatchesTheUpgradedNode(t *testing.T) {
 	}
 }
 
+// The only node on which the service works is now the standby, and so comes first.
+func TestRollingWithAnotherCommandWatchesTheUpgradedNode(t *testing.T) {
+	inBubble(t, proven, func(t *testing.T, w *hosttest.World) {
+		w.Commands["again"] = w.Commands["upgrade"]
+		w.After = func(string) {
+			if w.RunsOn("db.service") == "b" { // It crashes every 20 s, and is restarted at once.
+				w.Nodes["b"].Checks = []model.CheckView{{
+					Resource: "db", Group: "drbddisk::r0", Node: "b", State: "good", Failed: time.Now().Truncate(20 * time.Second), Reason: "it has crashed",
+				}}
+			}
+		}
+		for _, line := range []string{"rolling upgrade -y", "rolling again -y", "rolling again -y", "rolling --reboot again -y"} {
+			fails(t, w, line, "db has failed on b", "hb move db a --force", "leaves a as it is")
+			wantUnpatched(t, w)
+		}
+	})
+}
+
 func TestRollingAcceptsAProofThatHadNotPassed(t *testing.T) {
 	inBubble(t, proven, func(t *testing.T, w *hosttest.World) {
 		for _, n := range w.Nodes {

@@ -61,7 +61,14 @@ type rollingProgress struct {
 	Boots map[string]string // This is each node's boot ID before its reboot.
 	Done  []string
 
-	Expected expectations `json:",omitempty"` // The records of 0.6.0 lack this.
+	// The records of 0.6.0 lack these.
+	Expected expectations `json:",omitempty"`
+	Earlier  []string     `json:",omitempty"` // These nodes were changed by unfinished runs of other commands.
+}
+
+// changed returns the nodes on which a service may no longer work.
+func (p rollingProgress) changed() []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Earlier, p.Done))))
 }
 
 // rollout is one run of hb rolling.
@@ -90,9 +97,9 @@ func (c *call) rolling(ctx context.Context) error {
 		c.Printf("This continues the run of %s.", r.progress.Began.Local().Format(time.DateTime))
 	} else {
 		if !unfinished { // Otherwise a proof that the last run has broken must not count as one that never passed.
-			r.progress.Expected = nil
+			r.progress = rollingProgress{}
 		}
-		r.progress = rollingProgress{Task: task, Began: time.Now(), Boots: map[string]string{}, Expected: r.progress.Expected}
+		r.progress = rollingProgress{Task: task, Began: time.Now(), Boots: map[string]string{}, Expected: r.progress.Expected, Earlier: r.progress.changed()}
 		if err := c.requireAllActive(ctx); err != nil {
 			return err
 		}
@@ -121,8 +128,9 @@ func (c *call) rolling(ctx context.Context) error {
 		}
 	}
 	var steps []run.Step
-	for i, node := range r.order(v) {
-		steps = append(steps, r.stepsFor(node, len(r.progress.Done)+i)...)
+	changed := r.progress.changed()
+	for _, node := range r.order(v) {
+		steps, changed = append(steps, r.stepsFor(node, changed)...), append(changed, node)
 	}
 	return c.Do(ctx, steps)
 }
@@ -160,7 +168,7 @@ func (r *rollout) order(v cluster.View) []string {
 	return nodes
 }
 
-func (r *rollout) stepsFor(node string, nodesBefore int) (steps []run.Step) {
+func (r *rollout) stepsFor(node string, changed []string) (steps []run.Step) {
 	add := func(text string, do func(context.Context, string) error) {
 		steps = append(steps, run.Step{Text: fmt.Sprintf(text, node), Run: func(ctx context.Context) error { return do(ctx, node) }})
 	}
@@ -168,7 +176,7 @@ func (r *rollout) stepsFor(node string, nodesBefore int) (steps []run.Step) {
 	if !begun {
 		add("Switch the groups of %s over, if it runs any.", r.evacuate)
 	}
-	if !begun && nodesBefore > 0 {
+	if !begun && slices.ContainsFunc(changed, func(other string) bool { return other != node }) {
 		add(fmt.Sprintf("Watch the services for %.0f s before changing %%s.", watchTime.Seconds()), r.watch)
 	}
 	if !begun && len(r.Args) > 0 {
@@ -235,7 +243,7 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 func (r *rollout) watch(ctx context.Context, node string) error {
 	began := time.Now()
 	err := r.Await(ctx, recoveryTime, func() (string, error) {
-		for _, changed := range r.progress.Done {
+		for _, changed := range r.progress.changed() {
 			v, err := r.View(ctx, changed)
 			if err != nil {
 				return err.Error(), nil
@@ -299,7 +307,7 @@ func (r *rollout) switchOver(ctx context.Context, v cluster.View, g cluster.Grou
 			return leftAlone(fmt.Errorf("%w%s", err, wayBack(after, now, g.Owner)), g.Owner)
 		}
 	}
-	if err := r.requireProofs(ctx, g.Owner); err != nil || slices.Contains(r.progress.Done, target) {
+	if err := r.requireProofs(ctx, g.Owner); err != nil || slices.Contains(r.progress.changed(), target) {
 		return err // On a changed node, the group has yet to be watched.
 	}
 	r.progress.Expected.worksOn(v, g, target)
