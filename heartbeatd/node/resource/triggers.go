@@ -109,14 +109,19 @@ func (r *Runner) pauseTriggers(ctx context.Context, names []string) (stopped []s
 		return nil, nil, nil
 	}
 	exited := map[string]bool{}
+	var units []systemd.Unit
 	for round := range 8 { // A job may begin or end at any step.
 		pace.Sleep(ctx, time.Duration(round/2)*20*time.Millisecond)
-		var units []systemd.Unit
-		units, err = r.withParts(ctx, names)
+		if units == nil || slices.ContainsFunc(units, canFire) {
+			if units, err = r.withParts(ctx, names); err != nil {
+				units = nil
+				continue
+			}
+		}
 		if armed := armedTriggers(units); len(armed) > 0 {
 			stopped, err = append(stopped, armed...), fmt.Errorf("%s has not stopped", armed[0])
 			_, _ = r.systemctl(ctx, append([]string{"stop", "--job-mode=ignore-dependencies", "--"}, armed...)...)
-		} else if err == nil {
+		} else {
 			cgroups, err = r.jobCgroups(ctx, units, exited)
 		}
 		if err == nil {
@@ -135,10 +140,12 @@ func (r *Runner) withParts(ctx context.Context, names []string) ([]systemd.Unit,
 	return append(parts, units...), err
 }
 
+func canFire(u systemd.Unit) bool { return isTrigger(u) && !u.Stopped() }
+
 // armedTriggers could start a job. A socket whose service runs cannot, and that service would lose it in a stop.
 func armedTriggers(units []systemd.Unit) []string {
 	return unitIDs(slices.DeleteFunc(slices.Clone(units), func(u systemd.Unit) bool {
-		return !isTrigger(u) || u.Stopped() || strings.HasSuffix(u.ID, ".socket") && u.Sub == "running"
+		return !canFire(u) || strings.HasSuffix(u.ID, ".socket") && u.Sub == "running"
 	}))
 }
 

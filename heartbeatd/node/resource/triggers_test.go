@@ -141,3 +141,31 @@ func TestPauseStopsAllTriggersWithOneCall(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// systemd forgets a stopped unit, and loads it again for each question.
+func TestPauseDoesNotAskAgainAboutStoppedTimers(t *testing.T) {
+	e := withTimer(t, "active")
+	e.unit("mail.service", "LoadState=loaded\nActiveState=activating\nSubState=auto-restart\n")
+	e.unit("mail.service.stop", "true") // All rounds are used up.
+	e.file("jobs.timer")
+	e.r.Status(t.Context(), ParseWord("jobs.timer"))
+	e.unit("shown", "")
+	resume, err := e.r.PauseGroup(t.Context(), group("node1", "jobs.timer"), GroupOptions{})
+	shown := read(t, e.dir+"/systemd/shown")
+	if _ = resume(); err == nil || strings.Count(shown, "jobs.timer") != 2 {
+		t.Errorf("got %v, and want one question before the timer's stop and one after it:\n%s", err, shown)
+	}
+}
+
+func TestPauseStopsASocketWhoseJobItHasStopped(t *testing.T) {
+	e := withFreezer(t)
+	const socket = "LoadState=loaded\nTriggers=mail.service\nActiveState=active\n"
+	e.unit("jobs.socket", socket+"SubState=running\n")
+	e.unit("mail.service", "LoadState=loaded\nActiveState=activating\nSubState=auto-restart\n")
+	e.unit("mail.service.stop", "state $u inactive; printf '"+socket+"SubState=listening\n' >$d/jobs.socket")
+	resume, err := e.r.PauseGroup(t.Context(), group("node1", "jobs.socket"), GroupOptions{})
+	got := read(t, e.dir+"/systemd/jobs.socket")
+	if _ = resume(); err != nil || !strings.Contains(got, "=inactive") {
+		t.Errorf("got %v, and the socket is left as %s", err, got)
+	}
+}

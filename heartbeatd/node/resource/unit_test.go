@@ -27,6 +27,7 @@ for u; do
 	show)
 		[ ! -e $d/dead-bus ] || { echo "Failed to connect to bus" >&2; exit 1; }
 		echo "Id=$u"
+		echo $u >>$d/shown
 		cat $d/$u 2>/dev/null || printf 'LoadState=not-found\nActiveState=inactive\n'
 		echo
 		;;
