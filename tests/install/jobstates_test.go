@@ -87,9 +87,7 @@ func TestJobStates(t *testing.T) {
 		while [ $(date +%s) -lt $end ]; do for node in serv-b serv-a; do timeout 60 hb move notes -y --force && sleep 2 || exit; done; done
 		cat /srv/notes/runs; [ $(wc -l </srv/notes/runs) -ge 3 ] && seq $(sed -n '1p;$p' /srv/notes/runs) | diff - /srv/notes/runs`, 0, "")
 
-	// On a busy host, systemd can need more time for these eleven jobs than the short stop time leaves. TestJobsOnXFS has that time.
 	f.expect("serv-a", `sed -i '/^serv-a/s/$/`+timers+`/' /etc/ha.d/haresources
-		sed -i 's/^no_quorum stop 5s/no_quorum stop 12s/' /etc/ha.d/haext.cf && grep '^no_quorum stop 12s' /etc/ha.d/haext.cf || exit
 		echo 'monitor notes interval=1s kill=3s /usr/bin/test ! -e /run/hung' >>/etc/ha.d/haext.cf; hb apply -y && `+"{ "+inStates+"; }", 0, "")
 	cables := "the client cable of serv-a is X and the replication cable of serv-a is X and the management cable of serv-a is X"
 	cables += " and " + strings.ReplaceAll(cables, "serv-a", "serv-b")
