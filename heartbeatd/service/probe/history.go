@@ -8,7 +8,7 @@ import (
 	"example.org/classicha.git/heartbeatd/node/resource"
 )
 
-// history is what the checks of one monitor remember. Only the holder of the monitor's Turn uses it, except for obstacle and recovery.
+// history is what the checks of one monitor remember. Only the holder of the monitor's Turn uses it, except for obstacle, recovery and restarts.
 type history struct {
 	// obstacle is a string that names what the current check waits for, if that is not the service.
 	// If the check's time runs out then, the health of the service is unknown.
@@ -20,6 +20,7 @@ type history struct {
 
 	recoveryMu sync.Mutex
 	recovery   resource.RecoveryWatch
+	restarts   restartWatch
 }
 
 func (p *Prober) history(t Turn) *history {

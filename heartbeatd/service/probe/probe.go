@@ -145,7 +145,7 @@ func (p *Prober) Ask(ctx context.Context, q Question) Result {
 	if (r.Answer == monitor.Bad || r.Answer == monitor.Late) && p.shortOfMemory(before, r.Took) {
 		r.Answer, r.Reason = monitor.Stalled, line("the machine is short of memory: "+r.Reason)
 	}
-	return p.allowForRecovery(ctx, q, r)
+	return p.warnOfRestarts(ctx, q, p.allowForRecovery(ctx, q, r))
 }
 
 // check returns when nothing of it is left.

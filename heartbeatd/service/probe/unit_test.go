@@ -6,9 +6,11 @@ import (
 	"os"
 	"os/exec"
 	"testing"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/monitor"
 	"example.org/classicha.git/heartbeatd/node/resource"
+	"example.org/classicha.git/heartbeatd/node/resource/systemd"
 )
 
 // withUnits returns a bench whose systemctl prints the file that has the name of each unit.
@@ -79,5 +81,44 @@ func TestOnlyAStalePIDFileIsACrash(t *testing.T) {
 		if got := b.Explain(t.Context(), q, b.Ask(t.Context(), q)); got != want {
 			t.Errorf("after %q: got %v, want %v", cleanup, got, want)
 		}
+	}
+}
+
+// Each check passes, because systemd restarts the service at once.
+func TestRestartLoopIsAWarning(t *testing.T) {
+	const gone = 4194304 // PIDs are below this number.
+	b := withUnits(t)
+	q := about(monitor.Check{Kind: monitor.Program, Target: "/bin/true"})
+	for i, look := range []struct {
+		restarts int
+		started  time.Duration
+		want     monitor.Answer
+	}{
+		{3, time.Hour, monitor.Good},                 // It is unknown when these have happened.
+		{4, 2 * time.Hour, monitor.Good},             // A worker may end every hour.
+		{0, 2*time.Hour + time.Second, monitor.Good}, // A command has restarted it.
+		{1, 2*time.Hour + time.Minute, monitor.Degraded},
+		{1, 2*time.Hour + time.Minute, monitor.Degraded}, // The warning lasts.
+		{0, 2*time.Hour + 70*time.Second, monitor.Good},  // The operator has repaired and restarted it.
+	} {
+		b.script("units/Svc.service", fmt.Sprintf("LoadState=loaded\nActiveState=active\nMainPID=%d\nNRestarts=%d\nStateChangeTimestampMonotonic=%d",
+			gone, look.restarts, look.started.Microseconds()))
+		if r := b.Ask(t.Context(), q); r.Answer != look.want {
+			t.Errorf("look %d: got %+v, want %v", i, r, look.want)
+		}
+	}
+}
+
+func TestRestartWarningEnds(t *testing.T) {
+	var w restartWatch
+	now := time.Now()
+	for restarts := range 2 {
+		w.see(now, systemd.ParseShow(fmt.Sprintf("Id=a.service\nActiveState=active\nMainPID=%d\nNRestarts=%d\n", os.Getpid(), restarts)))
+	}
+	if w.outdated() {
+		t.Error("systemd would be asked although the main process lives")
+	}
+	if during, after := w.looping(now), w.looping(now.Add(steadyTime)); during != "a.service" || after != "" {
+		t.Errorf("got %q and then %q", during, after)
 	}
 }

@@ -34,9 +34,9 @@ type Unit struct {
 	changed time.Duration // when it entered its state, on the monotonic clock
 	needs   []string      // Requires and BindsTo
 
-	MainPID       int  // 0 if it has no main process
-	Killed        bool // A signal has ended its last main process. Result hides that if ExecStart has the prefix "-".
-	autoRestarted bool // Restart= has acted since the last start by a command.
+	MainPID  int  // 0 if it has no main process
+	Killed   bool // A signal has ended its last main process. Result hides that if ExecStart has the prefix "-".
+	Restarts int  // Restart= has acted so often since the last start by a command.
 
 	Cgroup   string // ControlGroup
 	killMode string
@@ -100,7 +100,7 @@ func (u *Unit) set(name, value string) {
 	case "ExecMainCode":
 		u.Killed = value == "2" || value == "3" // These are CLD_KILLED and CLD_DUMPED.
 	case "NRestarts":
-		u.autoRestarted = value != "0"
+		u.Restarts, _ = strconv.Atoi(value)
 	case "ControlGroup":
 		u.Cgroup = value
 	case "KillMode":
@@ -227,7 +227,7 @@ func (u Unit) EndedBySignal() bool {
 
 // Commanded reports that systemd is stopping or starting the unit on request, and not because of Restart=.
 func (u Unit) Commanded() bool {
-	return u.Job && !u.Running() && !u.Crashed() && (u.Active != "activating" || !u.autoRestarted)
+	return u.Job && !u.Running() && !u.Crashed() && (u.Active != "activating" || u.Restarts == 0)
 }
 
 // Reloading returns for how long the unit has been reloading at the time now of the monotonic clock, or 0.
@@ -237,6 +237,9 @@ func (u Unit) Reloading(now time.Duration) time.Duration {
 	}
 	return now - u.changed
 }
+
+// Since returns the time between the last changes of state that two answers about a unit show.
+func (u Unit) Since(earlier Unit) time.Duration { return u.changed - earlier.changed }
 
 // Done: it does not run, and need not: its conditions are not met, as those of NFS with Kerberos
 // without keys, or its one command has ended well.
