@@ -108,6 +108,8 @@ func (e expectations) worksOn(v cluster.View, g cluster.GroupView, node string) 
 	e[groupID(v, g)] = found
 }
 
+const kindDegraded = "service_degraded"
+
 // shortfall says how far a group is from its expectation.
 type shortfall struct {
 	grade grade
@@ -140,7 +142,7 @@ func (e expectation) judge(v cluster.View, g cluster.GroupView, state string) (w
 	for _, p := range g.Proofs {
 		text := "group " + g.Label() + " runs on " + g.Owner + ", but " + p.Text
 		switch required := slices.Contains(e.Proofs, p.Name); {
-		case proof.Holds(p), p.Name == proof.Service && has("service_degraded"):
+		case proof.Holds(p), p.Name == proof.Service && has(kindDegraded):
 		case p.State == proof.Failed && required:
 			return shortfall{broken, text + causeOf(v, g)}
 		case p.State == proof.Failed, !canProve(v, g, p):

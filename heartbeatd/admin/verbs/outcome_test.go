@@ -119,6 +119,9 @@ func TestRollingWatchesTheUpgradedNode(t *testing.T) {
 			n.Checks = []model.CheckView{{Resource: "db", Group: "drbddisk::r0", Node: "b", State: "good", Failed: time.Now(), Reason: "it has crashed"}}
 		},
 		"storage is failed": func(n *hosttest.Node) { n.Proofs = proofsWith(proof.Storage, proof.Failed) },
+		"systemd has restarted db": func(n *hosttest.Node) {
+			n.Troubles = []problem.Trouble{{Kind: "service_degraded", Subject: "drbddisk::r0", Text: "systemd has restarted db"}}
+		},
 	} {
 		inBubble(t, proven, func(t *testing.T, w *hosttest.World) {
 			b, onA := w.Nodes["b"], time.Now()
@@ -133,7 +136,7 @@ func TestRollingWatchesTheUpgradedNode(t *testing.T) {
 			fails(t, w, "rolling upgrade -y", want, "hb move db a --force", "leaves a as it is")
 			wantUnpatched(t, w)
 
-			b.Proofs = proofsWith("", "")
+			b.Proofs, b.Troubles = proofsWith("", ""), nil
 			time.Sleep(time.Second)
 			hb(t, w, "a", "rolling upgrade -y") // A failure before the repair does not count.
 			upgraded(0)(t, w)
@@ -155,6 +158,13 @@ func TestRollingWithAnotherCommandWatchesTheUpgradedNode(t *testing.T) {
 		for _, line := range []string{"rolling upgrade -y", "rolling again -y", "rolling again -y", "rolling --reboot again -y"} {
 			fails(t, w, line, "db has failed on b", "hb move db a --force", "leaves a as it is")
 			wantUnpatched(t, w)
+		}
+
+		hb(t, w, "a", "move db a --force -y") // The other group stays on b.
+		w.Commands["repair"] = func(n *hosttest.Node) { w.After, n.Checks = nil, nil; w.Commands["upgrade"](n) }
+		hb(t, w, "a", "rolling repair -y")
+		if w.Nodes["a"].Files[packagedUnit] == "" {
+			t.Error("the command has not run on a")
 		}
 	})
 }

@@ -160,6 +160,8 @@ func (r *rollout) order(v cluster.View) []string {
 			return -1
 		case node == r.Local && r.has("reboot"):
 			return len(v.Groups) + 1
+		case len(r.progress.Earlier) > 0 && !slices.Contains(r.progress.Earlier, node) && change.GroupsOn(&v, node) > 0:
+			return len(v.Groups) // Its groups must not move to a node that the command has yet to repair.
 		}
 		return change.GroupsOn(&v, node)
 	}
@@ -238,8 +240,7 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 	return requireEmpty(v, node)
 }
 
-// watch finds a service that passes its proofs on a changed node, and fails soon afterwards. It reads the time of
-// the last failure, because a restart can be over between two looks at the status.
+// watch finds a service that passes its proofs on a changed node, and fails soon afterwards.
 func (r *rollout) watch(ctx context.Context, node string) error {
 	began := time.Now()
 	err := r.Await(ctx, recoveryTime, func() (string, error) {
@@ -249,10 +250,8 @@ func (r *rollout) watch(ctx context.Context, node string) error {
 				return err.Error(), nil
 			}
 			for _, g := range v.Groups {
-				for _, c := range v.Checks {
-					if c.Node == changed && c.Group == g.Key && v.Now.Sub(c.Failed) < time.Since(began) {
-						return "", fmt.Errorf("%s has failed on %s: %s%s", c.Resource, changed, c.Reason, wayBack(v, g, r.progress.Expected[groupID(v, g)].Node))
-					}
+				if fault := recentFault(v, g, time.Since(began)); fault != "" {
+					return "", errors.New(fault + wayBack(v, g, r.progress.Expected[groupID(v, g)].Node))
 				}
 			}
 		}
@@ -278,6 +277,22 @@ func (r *rollout) watch(ctx context.Context, node string) error {
 		r.progress.Expected.worksOn(v, g, g.Owner)
 	}
 	return r.save(ctx)
+}
+
+// recentFault describes a fault of a group on the node of a View. It reads the time of the last failure, because a
+// restart can be over between two looks at the status. A restart by systemd shows only as a warning.
+func recentFault(v cluster.View, g cluster.GroupView, within time.Duration) string {
+	for _, c := range v.Checks {
+		if c.Node == v.Node && c.Group == g.Key && v.Now.Sub(c.Failed) < within {
+			return fmt.Sprintf("%s has failed on %s: %s", c.Resource, c.Node, c.Reason)
+		}
+	}
+	for _, p := range v.Health.Problems {
+		if p.Kind == kindDegraded && p.Subject == g.Key && g.Owner == v.Node {
+			return p.Text
+		}
+	}
+	return ""
 }
 
 // requireEmpty finds a group that has failed over to its old node while the verb was waiting.
@@ -369,7 +384,8 @@ func onlyFilesDiffer(v cluster.View, g cluster.GroupView, node string) bool {
 	return i >= 0 && g.DataLoss.Text == "" && proof.Unmirrored(&v, g) == "" &&
 		slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == model.KindDrift && t.Text == g.Unfit[i].Reason }) &&
 		!slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool {
-			return p.Severity != health.Busy && !slices.Contains(change.FixedByApply, p.Kind) && !problem.Of(p.Kind).Is(problem.Advisory)
+			return p.Severity != health.Busy && p.Kind != kindDegraded && !slices.Contains(change.FixedByApply, p.Kind) &&
+				!problem.Of(p.Kind).Is(problem.Advisory)
 		})
 }
 
