@@ -144,7 +144,7 @@ func (c *Change) withRebinds(steps []run.Step, last run.Step, from, to map[strin
 			if err := c.armResume(ctx); err != nil {
 				return err
 			}
-			return c.s.NoteStop(ctx, note)
+			return c.unlessStopped(ctx, func(ctx context.Context) error { return c.s.NoteStop(ctx, note) })
 		})
 	}
 	for _, r := range list {
@@ -163,7 +163,16 @@ func (c *Change) withRebinds(steps []run.Step, last run.Step, from, to map[strin
 			return nil
 		}})
 	}
-	return append(steps, last.After(c.s.ForgetStop))
+	return append(steps, last.After(func(ctx context.Context) error { return c.unlessStopped(ctx, c.s.ForgetStop) }))
+}
+
+// unlessStopped changes the note, unless it is about a service that hb add or hb remove has left stopped.
+func (c *Change) unlessStopped(ctx context.Context, change func(context.Context) error) error {
+	var note stopnote.Note
+	if found, err := c.s.Recall(ctx, stopnote.Record, &note); err != nil || found && note.Lost == "" {
+		return err
+	}
+	return change(ctx)
 }
 
 func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {

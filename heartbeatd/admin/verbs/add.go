@@ -203,6 +203,9 @@ func (c *call) add(ctx context.Context) error {
 	case old.Job != nil && !old.has(c.added()):
 		return old.unfinished()
 	}
+	if err := c.requireNoOutage(ctx, &leaving, c.added()); err != nil {
+		return err
+	}
 	source, err := c.dataSource(ctx, &old)
 	if err != nil {
 		return err

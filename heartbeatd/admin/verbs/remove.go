@@ -143,10 +143,23 @@ func (c *call) remove(ctx context.Context) error {
 	case c.has("all"):
 		return c.removeAll(ctx, &old)
 	}
-	if err := c.requireNodesFor(&old); err != nil {
+	if err := cmp.Or(c.requireNodesFor(&old), c.requireNoOutage(ctx, &old, c.Args[0])); err != nil {
 		return err
 	}
 	return c.conclude(ctx, c.removeGroup(ctx, &adding, &old))
+}
+
+// requireNoOutage refuses to add or remove another service while the last removal has left one down, because there is
+// only one record and one note.
+func (c *call) requireNoOutage(ctx context.Context, r *removal, service string) error {
+	if !r.NotRunning || r.All || r.isOf(service) {
+		return nil
+	}
+	var note stopnote.Note
+	if _, err := c.Recall(ctx, stopnote.Record, &note); err != nil || note.Finish != "hb remove "+r.Groups[0].Name {
+		return err
+	}
+	return fmt.Errorf(`nothing was changed, because %s has not started after its removal; repeat %q, or run "%[2]s --leave-stopped"`, note.Name, note.Finish)
 }
 
 // requireNodesFor lets the keeper finish a removal without its peer. From that stage on, all nodes keep the group stopped.

@@ -235,6 +235,25 @@ func TestRemoveReportsAServiceThatDoesNotStart(t *testing.T) {
 	}
 }
 
+func TestOtherVerbsKeepTheReportOfAFailedRemoval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := servicePair(t)
+		a := w.Nodes["a"]
+		a.Units["db.service"].Broken = true
+		fails(t, w, "remove db -y", "db does not run")
+		for _, line := range []string{"remove web -y", "add mail -y"} {
+			fails(t, w, line, "hb remove db --leave-stopped")
+		}
+		editWeb(w) // This changes its virtual IP.
+		hb(t, w, "a", "apply -y")
+		if list := stopNoteOn(a).Troubles(&cluster.View{Node: "a"}, idleMachine{}); len(list) != 1 || list[0].Subject != "db" {
+			t.Fatalf("db is down, and the status has %+v", list)
+		}
+		hb(t, w, "a", "remove db --leave-stopped -y")
+		fails(t, w, "remove web -y", "web is the only group")
+	})
+}
+
 func TestRemoveGivesUpAServiceThatDoesNotStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := pair(t)
