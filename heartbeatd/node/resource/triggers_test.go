@@ -148,7 +148,7 @@ func TestPauseDoesNotAskAgainAboutStoppedTimers(t *testing.T) {
 	e.unit("mail.service", "LoadState=loaded\nActiveState=activating\nSubState=auto-restart\n")
 	e.unit("mail.service.stop", "true") // All rounds are used up.
 	e.file("jobs.timer")
-	e.r.Status(t.Context(), ParseWord("jobs.timer"))
+	_, _, _ = e.r.Status(t.Context(), ParseWord("jobs.timer"))
 	e.unit("shown", "")
 	resume, err := e.r.PauseGroup(t.Context(), group("node1", "jobs.timer"), GroupOptions{})
 	shown := read(t, e.dir+"/systemd/shown")
