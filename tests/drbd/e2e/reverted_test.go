@@ -96,8 +96,10 @@ func TestDiskThatWasWrittenDirectly(t *testing.T) {
 	stray()
 	r.A.Fails(17, nil, "drbdadm", "primary", "r0")
 	r.B.Do("drbdadm", "connect", "r0")
-	if r.A.LoggedInTheEnd("Split-Brain detected") == 0 || content(r, r.B) != want {
-		t.Fatal("there is no split brain")
+	// The node that is first drops the connection, possibly before the other one has decided.
+	r.Wait(soon, "a split brain is reported", func() bool { return r.A.Logged(unresolved)+r.B.Logged(unresolved) > 0 })
+	if content(r, r.B) != want {
+		t.Fatal("the disk of serv-b has changed")
 	}
 	r.A.Run("drbdadm", "disconnect", "--force", "r0")
 	r.B.Run("drbdadm", "disconnect", "--force", "r0")
