@@ -96,7 +96,7 @@ func TestDiskThatWasWrittenDirectly(t *testing.T) {
 	stray()
 	r.A.Fails(17, nil, "drbdadm", "primary", "r0")
 	r.B.Do("drbdadm", "connect", "r0")
-	// The node that is first drops the connection, possibly before the other one has decided.
+	// The node that detects the split brain first drops the connection, possibly before its peer has logged it.
 	r.Wait(soon, "a split brain is reported", func() bool { return r.A.Logged(unresolved)+r.B.Logged(unresolved) > 0 })
 	if content(r, r.B) != want {
 		t.Fatal("the disk of serv-b has changed")
