@@ -94,7 +94,7 @@ func saysActive(m *machines.Machine) bool {
 // rentedFaults replaces the faults of the parts that a rented server lacks.
 func rentedFaults(s setup, list []fault) []fault {
 	list = slices.DeleteFunc(list, func(f fault) bool {
-		return f.is("data-cables", "disk-error", "disk-hang", "disk-slow", "replication-cable", "link-lossy", "link-64kbit")
+		return f.is("data-cables", "disk-error", "disk-hang", "disk-slow", "replication-cable", "link-lossy", "link-64kbit", "client-flaps")
 	})
 	for _, r := range []role{standby, active} {
 		list = append(list, fault{name: "client-drops", role: r, effect: losePackets(100), watch: briefly})
@@ -103,6 +103,7 @@ func rentedFaults(s setup, list []fault) []fault {
 		return slices.DeleteFunc(list, func(f fault) bool { return f.role != active || !f.is("client-cable", "client-drops") })
 	}
 	return append(list,
+		fault{name: "client-flaps", role: active, effect: together(flap, requireWarning), total: true, watch: briefly},
 		fault{name: "client-lossy", role: standby, effect: together(losePackets(30), readmit)},
 		fault{name: "client-lossy", role: active, effect: together(losePackets(30), together(followAdvice, readmit)), total: true},
 		fault{name: "balancer-off", role: both, effect: stopBalancer, total: true, stays: true, lasts: defaultWatch, watch: steady},
@@ -119,6 +120,15 @@ func losePackets(percent int) effect {
 		}
 		return together(drop("bridge", "prerouting", match("iifname")), drop("bridge", "postrouting", match("oifname")))(c, m, on)
 	}
+}
+
+// requireWarning checks that neither node reports OK after flaps that have caused no failover. That is the exception
+// client-flaps of docs/specs/invariants.md.
+func requireWarning(c *cluster, m *machines.Machine, on bool) error {
+	if on && c.owns(m) && c.onBoth(func(m *machines.Machine) error { return shell(m, "hb status | grep -Eq '^(WARNING|CRITICAL):'") }) != nil {
+		return fmt.Errorf("a node has no warning after the flaps:\n%s", c.status())
+	}
+	return nil
 }
 
 // lossyRemedy is that of the runbook for a lossy active node, first for the standby. The test reads it there.
