@@ -97,7 +97,8 @@ func pacemaker(tuning string) stack {
 		name: "Pacemaker" + tuning, debs: "/drbdd_", units: "corosync pacemaker", hosts: virtualIP,
 		packages: []string{"pacemaker", "pacemaker-cli-utils", "corosync", "kmod", "psmisc"},
 		install:  func(c *cluster) { c.installPacemaker("", tuning) },
-		ready: mirrored + `crm_resource --clear -r mirror-clone
+		// A lab machine can rejoin before its fence agent has returned. Pacemaker then shuts down until it is started again.
+		ready: "systemctl start --no-block pacemaker; " + mirrored + `crm_resource --clear -r mirror-clone
 			if crm_mon -1 | grep 'Failed Resource'; then crm_resource --cleanup; exit 1; fi
 			crm_resource --wait; crm_mon -1 | grep 'Unpromoted: '; crm_mon -1 | grep 'pgsql):.*Started'
 			! cibadmin -Q --scope=constraints | grep drbd-fence`,
