@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/cluster/model"
 	"example.org/classicha.git/heartbeatd/cluster/problem"
 	"example.org/classicha.git/heartbeatd/status/overview"
 	"example.org/classicha.git/heartbeatd/status/proof"
@@ -108,8 +109,6 @@ func (e expectations) worksOn(v cluster.View, g cluster.GroupView, node string) 
 	e[groupID(v, g)] = found
 }
 
-const kindDegraded = "service_degraded"
-
 // shortfall says how far a group is from its expectation.
 type shortfall struct {
 	grade grade
@@ -142,7 +141,7 @@ func (e expectation) judge(v cluster.View, g cluster.GroupView, state string) (w
 	for _, p := range g.Proofs {
 		text := "group " + g.Label() + " runs on " + g.Owner + ", but " + p.Text
 		switch required := slices.Contains(e.Proofs, p.Name); {
-		case proof.Holds(p), p.Name == proof.Service && has(kindDegraded):
+		case proof.Holds(p), p.Name == proof.Service && has(model.KindDegraded):
 		case p.State == proof.Failed && required:
 			return shortfall{broken, text + causeOf(v, g)}
 		case p.State == proof.Failed, !canProve(v, g, p):

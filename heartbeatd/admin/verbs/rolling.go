@@ -288,7 +288,7 @@ func recentFault(v cluster.View, g cluster.GroupView, within time.Duration) stri
 		}
 	}
 	for _, p := range v.Health.Problems {
-		if p.Kind == kindDegraded && p.Subject == g.Key && g.Owner == v.Node {
+		if p.Kind == model.KindDegraded && p.Subject == g.Key && g.Owner == v.Node {
 			return p.Text
 		}
 	}
@@ -384,7 +384,7 @@ func onlyFilesDiffer(v cluster.View, g cluster.GroupView, node string) bool {
 	return i >= 0 && g.DataLoss.Text == "" && proof.Unmirrored(&v, g) == "" &&
 		slices.ContainsFunc(v.Troubles, func(t problem.Trouble) bool { return t.Kind == model.KindDrift && t.Text == g.Unfit[i].Reason }) &&
 		!slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool {
-			return p.Severity != health.Busy && p.Kind != kindDegraded && !slices.Contains(change.FixedByApply, p.Kind) &&
+			return p.Severity != health.Busy && p.Kind != model.KindDegraded && !slices.Contains(change.FixedByApply, p.Kind) &&
 				!problem.Of(p.Kind).Is(problem.Advisory)
 		})
 }

@@ -10,6 +10,7 @@ const (
 	KindDrift       = "config_drift"
 	KindGroupFailed = "start_failed"
 	KindStopFailed  = "stop_failed"
+	KindDegraded    = "service_degraded"
 	KindGroupTwice  = "group_runs_twice"
 	KindOther       = "other" // This is the kind of a trouble that has none.
 

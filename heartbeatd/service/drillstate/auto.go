@@ -117,7 +117,7 @@ func (t *Tracker) need(now time.Time) { t.needed, t.neededSince = now, cmp.Or(t.
 // observeRole lets a real start outrank later failures only if the last drill has not passed. Otherwise the sandbox
 // suits the service, and a new failure shows that something has changed.
 func (t *Tracker) observeRole(now time.Time, v *cluster.View, g cluster.GroupView) {
-	degraded := func(p problem.Trouble) bool { return p.Kind == "service_degraded" && p.Subject == g.Key }
+	degraded := func(p problem.Trouble) bool { return p.Kind == model.KindDegraded && p.Subject == g.Key }
 	switch {
 	case g.Owner != v.Node:
 		if t.role != standby {

@@ -185,7 +185,7 @@ func (f *facts) runningState(g cluster.GroupView) (state, note string) {
 
 // resourceStopped reports whether the proof Service has failed for another reason than a check.
 func (f *facts) resourceStopped(g cluster.GroupView) bool {
-	return (g.Check == model.CheckNone || g.Check == model.CheckPassed) && !f.has("service_degraded", g.Key) &&
+	return (g.Check == model.CheckNone || g.Check == model.CheckPassed) && !f.has(model.KindDegraded, g.Key) &&
 		slices.ContainsFunc(g.Proofs, func(p cluster.ProofView) bool { return p.Name == proof.Service && p.State == proof.Failed })
 }
 

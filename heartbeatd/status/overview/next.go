@@ -111,7 +111,7 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 		}
 	case proof.KindNotListening:
 		return append(listenSteps(f.group(p.Subject)), usual...)
-	case "service_degraded":
+	case model.KindDegraded:
 		return append(usual, instanceSteps(f.group(p.Subject), p.Node)...)
 	case "start_failed":
 		if f.group(p.Subject).State == "running" {

@@ -119,7 +119,7 @@ func serviceMark(v *cluster.View, g cluster.GroupView, passedAt time.Time) mark 
 	switch state := cmp.Or(checkStates[g.Check], Missing); {
 	case state != Passed:
 		return mark{state: state}
-	case hasTrouble(v, g, "service_degraded"):
+	case hasTrouble(v, g, model.KindDegraded):
 		return mark{state: Failed}
 	case hasTrouble(v, g, "service_unknown"): // A check is overdue.
 		return mark{Stale, passedAt}

@@ -50,10 +50,9 @@ func (s *Supervisor) view(i int) model.CheckView {
 
 // The kinds of troubles about monitored services. The subject is the group.
 const (
-	KindFailed   = "service_failed"
-	KindUnknown  = "service_unknown"
-	KindDegraded = "service_degraded"
-	KindBarred   = "group_barred"
+	KindFailed  = "service_failed"
+	KindUnknown = "service_unknown"
+	KindBarred  = "group_barred"
 )
 
 // overdueSlack is added to the interval and the timeout of a monitor before its answer is overdue.
@@ -120,7 +119,7 @@ func (s *Supervisor) trouble(i int) problem.Trouble {
 	case m.State == monitor.Recovering:
 		return trouble(model.KindRecovering, "%s accepts no clients on %s", service, node).Quote(": ", m.Warning)
 	case m.Warning != "":
-		return trouble(KindDegraded, "%s works on %s, but its check warns", service, node).Quote(": ", m.Warning)
+		return trouble(model.KindDegraded, "%s works on %s, but its check warns", service, node).Quote(": ", m.Warning)
 	}
 	return problem.Trouble{}
 }
