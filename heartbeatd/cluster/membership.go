@@ -54,6 +54,7 @@ func (n *Node) receiveStatus(p *roster.Peer, m *message.Message) {
 	n.failover.ReceiveStatus(p, m)
 	n.storage.ReceiveCounter(p, m)
 	n.storage.ReceiveCopies(p, m)
+	n.carriers.ReceiveFlaps(p.Index, m)
 	n.roster.NoteSilence(p)
 	if v, err := strconv.ParseUint(m.Get("dt"), 16, 40); err == nil && v > 0 {
 		p.NoteDeadtime(time.Duration(v) * time.Millisecond)

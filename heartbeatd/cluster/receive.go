@@ -73,6 +73,10 @@ func (n *Node) receive(linkName string, frame []byte) {
 		n.links.HeardSelf(linkName, m)
 		return
 	}
+	if n.failover.Suppresses(p) {
+		n.log.Rarely("dropped: flapping node", "flapping "+p.Name, model.Warn, "node %s is heard again, but has been lost repeatedly: it stays dead until the failover has ended", p.Name)
+		return
+	}
 	// A generation that is too low never touches a link or a time stamp.
 	gen, err := transport.HexField(m, "hg")
 	if err != nil {

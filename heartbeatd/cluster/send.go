@@ -61,6 +61,7 @@ func (n *Node) sendStatusDT(dt time.Duration) {
 	n.votes.ReportWaiting(status)
 	n.picture.news = n.statusNews()
 	n.storage.ReportCopies(status)
+	n.carriers.ReportFlaps(status)
 	n.storage.ReportCounter(status)
 	n.encryption.Announce(status)
 	n.send(status)

@@ -89,13 +89,13 @@ func (n *Node) wire(cfg *model.Config) {
 	n.votes = votes.New(votes.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups, Reports: n.reports,
 		Clones: n.clones, Counter: n.counter, Transport: n.transport, Witness: n.witness, Policy: n.policy, Out: outlet{n}})
 	n.storage = storage.New(storage.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
-		ClientNet: n.clientnet, Votes: n.votes, Counter: n.counter, Witness: n.witness, Policy: n.policy, Out: outlet{n}})
+		ClientNet: n.clientnet, Carriers: n.carriers, Votes: n.votes, Counter: n.counter, Witness: n.witness, Policy: n.policy, Out: outlet{n}})
 	n.selfstop = selfstop.New(selfstop.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
 		Votes: n.votes, Storage: n.storage, Services: n.services, Witness: n.witness, Out: outlet{n}})
 	n.election = election.New(election.Deps{Conf: n.cfg, Clock: n.clock, Life: n.life, Roster: n.roster, Groups: n.groups, ClientNet: n.clientnet,
 		Votes: n.votes, Storage: n.storage, SelfStop: n.selfstop, Clones: n.clones, Witness: n.witness})
 	n.failover = failover.New(failover.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups,
-		ClientNet: n.clientnet, Reports: n.reports, Votes: n.votes, Storage: n.storage, Witness: n.witness, Policy: n.policy, Out: outlet{n}})
+		ClientNet: n.clientnet, Carriers: n.carriers, Reports: n.reports, Votes: n.votes, Storage: n.storage, Witness: n.witness, Policy: n.policy, Out: outlet{n}})
 	n.gate = gate.New(gate.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Life: n.life, Roster: n.roster, Groups: n.groups, Reports: n.reports,
 		Votes: n.votes, Storage: n.storage, Failover: n.failover, Holdings: n.holdings, Policy: n.policy})
 	n.fitness = fitness.New(fitness.Deps{Conf: n.cfg, Clock: n.clock, Log: n.log, Roster: n.roster, Groups: n.groups,

@@ -103,7 +103,7 @@ func rentedFaults(s setup, list []fault) []fault {
 		return slices.DeleteFunc(list, func(f fault) bool { return f.role != active || !f.is("client-cable", "client-drops") })
 	}
 	return append(list,
-		fault{name: "client-flaps", role: active, effect: together(flap, requireWarning), total: true, watch: briefly},
+		fault{name: "client-flaps", role: active, effect: together(flap, requireFailover), watch: briefly},
 		fault{name: "client-lossy", role: standby, effect: together(losePackets(30), readmit)},
 		fault{name: "client-lossy", role: active, effect: together(losePackets(30), together(followAdvice, readmit)), total: true},
 		fault{name: "balancer-off", role: both, effect: stopBalancer, total: true, stays: true, lasts: defaultWatch, watch: steady},
@@ -122,11 +122,10 @@ func losePackets(percent int) effect {
 	}
 }
 
-// requireWarning checks that neither node reports OK after flaps that have caused no failover. That is the exception
-// client-flaps of docs/specs/invariants.md.
-func requireWarning(c *cluster, m *machines.Machine, on bool) error {
-	if on && c.owns(m) && c.onBoth(func(m *machines.Machine) error { return shell(m, "hb status | grep -Eq '^(WARNING|CRITICAL):'") }) != nil {
-		return fmt.Errorf("a node has no warning after the flaps:\n%s", c.status())
+// requireFailover is needed beside the limit of the outage, because a commit may fall between two flaps.
+func requireFailover(c *cluster, m *machines.Machine, on bool) error {
+	if on && c.owns(m) {
+		return fmt.Errorf("the service has stayed on the node whose cable flaps:\n%s", c.status())
 	}
 	return nil
 }

@@ -204,7 +204,7 @@ type Tracking struct {
 	Lease     time.Duration // This node must fence within this time. It is zero if the peer never continues without that.
 	PeerLease time.Duration // The peer has promised the same. It is zero if the peer has not.
 	Electable bool          // This node has won the witness's vote in a contest, or can still request it.
-	PeerLate  bool          // This node may be unable to receive, so it must not make the peer give up its copy.
+	PeerLate  bool          // This node may be unable to receive, or its cable may flap, so it must not make the peer give up its copy.
 	Yields    bool          // The peer can reach the clients and take over, and this node cannot reach them.
 	Succeeds  bool          // This node has got the group from a live peer, which may have no disk that could be outdated.
 	Released  bool          // Replication has just been lost, and this Secondary neither runs nor starts the group.

@@ -23,6 +23,7 @@ type Storage struct {
 	Failing      bool // A service has failed, and no check has passed since.
 	Recovering   bool // A service has failed, and the scripts that restart or stop it have not ended.
 	Unwritable   bool // The last write to the state directory has failed, or has not ended.
+	CableFlaps   bool // The cable of both the clients and the replication keeps losing its carrier, and the peer's does not.
 
 	PeerTakes    bool // The peer has all data of the group, and can be given the group now.
 	PeerFit      bool // Nothing suggests that the group would work less well there.
@@ -59,14 +60,17 @@ func (s Storage) Decide() (Decision[StorageVerdict], time.Duration) {
 }
 
 const (
-	storageSettle = 3 * time.Second  // drbdd takes its state directory for unwritable after the same time.
-	recoveryLimit = 10 * time.Second // A restart can succeed without the state directory, and is cheaper than a reset.
+	storageSettle = 3 * time.Second        // drbdd takes its state directory for unwritable after the same time.
+	mirrorLag     = 500 * time.Millisecond // A resync that has begun just before the loss must be known first.
+	recoveryLimit = 10 * time.Second       // A restart can succeed without the state directory, and is cheaper than a reset.
 )
 
 // blocked returns why the group neither works nor can be stopped, or "". The rows with Unwritable are last, because each
 // test write makes it true for a moment, and a change of the reason restarts the wait.
 func (s Storage) blocked() (Reason, time.Duration) {
 	switch {
+	case s.CableFlaps:
+		return "the interface of both the clients and the replication keeps losing its carrier", mirrorLag
 	case s.Unrecorded:
 		return "the disk of RESOURCE has failed, and writes wait because the system disk cannot record that", storageSettle
 	case s.NoCopy && s.Disconnected && s.Suspended:

@@ -60,14 +60,15 @@ func New(nodes int) *Rig {
 	r.Roster = roster.New(roster.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Endpoint: endpoint,
 		LinkHealth: linkhealth.NewTracker(cfg.Node, cfg.Keepalive, nil, nil), Fencing: above})
 	r.Groups = groups.New(groups.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Policy: above})
-	clients := clientnet.New(cfg, r.Clock, r.Roster, r.Groups, carrier.New(cfg.Layout, cfg.Keepalive, nil, nil))
+	carriers := carrier.New(cfg.Layout, cfg.Keepalive, nil, nil)
+	clients := clientnet.New(cfg, r.Clock, r.Roster, r.Groups, carriers)
 	exchange := reports.New(reports.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups, Policy: above})
 	r.Votes = votes.New(votes.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups, Reports: exchange,
 		Clones: clone.New(cfg.Layout, clone.Config{}, nil, nil), Counter: counter, Transport: endpoint, Witness: witness, Policy: above, Out: above})
 	r.Storage = storage.New(storage.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups, ClientNet: clients,
-		Votes: r.Votes, Counter: counter, Witness: witness, Policy: above})
+		Carriers: carriers, Votes: r.Votes, Counter: counter, Witness: witness, Policy: above})
 	r.Failover = failover.New(failover.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups,
-		ClientNet: clients, Reports: exchange, Votes: r.Votes, Storage: r.Storage, Witness: witness, Policy: above, Out: above})
+		ClientNet: clients, Carriers: carriers, Reports: exchange, Votes: r.Votes, Storage: r.Storage, Witness: witness, Policy: above, Out: above})
 	r.Gate = gate.New(gate.Deps{Conf: cfg, Clock: r.Clock, Log: log, Life: r.Life, Roster: r.Roster, Groups: r.Groups, Reports: exchange,
 		Votes: r.Votes, Storage: r.Storage, Failover: r.Failover, Policy: above})
 	r.Life.Joined, r.Peer = true, r.Roster.Other()

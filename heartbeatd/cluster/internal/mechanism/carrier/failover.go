@@ -25,32 +25,39 @@ const (
 // because the policy has to see its own request first. It needs no deadline: what it waits for is a peer's next status.
 func (t *Tracker) NextFailover() (group, to int, ok bool) {
 	now := t.cluster.Now()
-	if len(t.lost) == 0 || now.Before(t.lookAt) || !t.cluster.JobsIdle() {
+	if len(t.lost) == 0 && !t.Unsteady() || now.Before(t.lookAt) || !t.cluster.JobsIdle() {
 		return 0, 0, false
 	}
 	for g := range t.Groups {
-		if l := t.lost[g]; l == nil || now.Before(l.retryAt) {
-			continue
-		}
-		if !t.cluster.Watched(g) || t.obstacle(g) != "" {
+		l := t.acute(g)
+		if l == nil || now.Before(l.retryAt) || !t.cluster.Watched(g) || t.obstacle(g) != "" {
 			continue
 		}
 		to, ok := t.cluster.SwitchTarget(g, func(node int) bool { return t.better(node, g) && t.settled(node, g) })
 		if !ok {
 			continue
 		}
-		t.log.Logf(model.Warn, "group %s fails over to %s: interface %s has no carrier on %s", t.Groups[g].Label(), t.Nodes[to], t.unreachable(g)[0].Interface, t.Node())
+		fault := "has no carrier"
+		if t.lost[g] == nil {
+			fault = "keeps losing its carrier"
+		}
+		t.log.Logf(model.Warn, "group %s fails over to %s: interface %s %s on %s", t.Groups[g].Label(), t.Nodes[to], l.located()[0].Interface, fault, t.Node())
 		for _, moved := range t.cluster.Together(g) {
-			if l := t.lost[moved]; l != nil {
+			if l := t.acute(moved); l != nil {
 				l.retryAt = now.Add(min(retry<<min(l.tries, 10), retryMax))
 				l.tries++
 			}
 		}
 		return g, to, true
 	}
-	t.lookAt = now.Add(lookEvery)
+	if len(t.lost) > 0 { // The time between two flaps may be shorter.
+		t.lookAt = now.Add(lookEvery)
+	}
 	return 0, 0, false
 }
+
+// acute returns the loss for which a group may move now, or nil.
+func (t *Tracker) acute(g int) *loss { return cmp.Or(t.lost[g], t.flapping(g)) }
 
 // delay returns how long a group must be without carrier before it moves. It is zero if no monitor asks for that.
 func (l *loss) delay() (delay time.Duration) {
@@ -65,7 +72,7 @@ func (l *loss) delay() (delay time.Duration) {
 // obstacle says why a group without carrier does not move, and what the operator can do. It returns "" if only time is
 // needed. The text has to stay below 70 bytes, so that it survives the limit on troubles.
 func (t *Tracker) obstacle(g int) string {
-	switch l := t.lost[g]; {
+	switch l := t.acute(g); {
 	case len(t.Others) == 0:
 		return "there is no other node"
 	case !t.cluster.CanSwitch():
@@ -79,7 +86,7 @@ func (t *Tracker) obstacle(g int) string {
 	case t.cluster.FailoverForbidden():
 		return `no failover with "emergency exit": run hb standby`
 	}
-	if slices.ContainsFunc(t.cluster.Together(g), func(o int) bool { return slices.Contains(t.replication, o) }) || !t.cluster.PeerHasData(g) {
+	if t.acute(g).unreplicated || !t.cluster.PeerHasData(g) {
 		return "no failover: the peer's DRBD disk may not be up to date"
 	}
 	obstacle := "no failover: no other node has carrier and can run the group"
@@ -102,13 +109,16 @@ func (t *Tracker) better(node, g int) bool {
 	if !t.Known(node) || t.Lacks(node, groups...) {
 		return false
 	}
-	return t.lost[g].tries == 0 || !slices.ContainsFunc(groups, func(o int) bool { return t.cluster.Marked(node, o) })
+	return t.acute(g).tries == 0 || !slices.ContainsFunc(groups, func(o int) bool { return t.cluster.Marked(node, o) })
 }
 
 // settled reports whether a node has been better for the whole delay. That takes a recent status from after the delay
 // and no gap before it: the node may have lost its carrier together with us, or be cut off from us.
 func (t *Tracker) settled(node, g int) bool {
 	l := t.lost[g]
+	if l == nil {
+		return t.spared(node, g)
+	}
 	credit := min(l.earlier, l.delay()-lookEvery) // The peer needs a moment to report a loss of its own.
 	since := model.Later(l.since.Add(-credit), t.regained(node, t.cluster.Together(g)))
 	at, complete := t.cluster.LastStatus(node)

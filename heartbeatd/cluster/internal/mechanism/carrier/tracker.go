@@ -65,36 +65,31 @@ type Tracker struct {
 	cluster   Cluster
 	log       model.Logger
 
-	nodes       []nodeCarrier
-	links       []string      // heartbeat links without carrier
-	replication []int         // groups whose DRBD replication uses an interface without carrier
-	lost        map[int]*loss // by group
-	flaps       map[int]flap  // by group
-	lookAt      time.Time     // a failover is not considered again before
+	nodes      []nodeCarrier
+	links      []string      // heartbeat links without carrier
+	lost       map[int]*loss // by group
+	ended      map[int]*loss // by group: the last loss that has ended
+	regainedAt time.Time     // when the last of those has ended
+	lookAt     time.Time     // a failover is not considered again before
 }
 
 type nodeCarrier struct {
 	letters  string            // as in Field; "" if they are unknown, or the node has another haresources
 	regained map[int]time.Time // of a peer, by group: when its letter last changed from down to up
+	unsteady bool              // The last status of the peer had unsteadyField.
 }
 
 // loss lasts from the moment that a group loses carrier on this node until all its interfaces have it again.
 type loss struct {
-	addresses []model.LostCarrier
-	monitors  []monitor.Rule // of those addresses
-	since     time.Time
-	earlier   time.Duration // how long carrier was missing in the losses just before this one
-	tries     int           // failovers that were attempted
-	retryAt   time.Time     // the next one is not attempted earlier
+	addresses    []model.LostCarrier
+	monitors     []monitor.Rule // of those addresses
+	unreplicated bool           // The replication of the group, or of one that moves with it, has no carrier either.
+	since, until time.Time      // until is zero while the loss lasts.
+	flaps        int            // how many losses came just before this one
+	earlier      time.Duration  // how long carrier was missing in those
+	tries        int            // failovers that were attempted
+	retryAt      time.Time      // the next one is not attempted earlier
 }
-
-// flap is a loss that has ended. Its time counts towards the next loss unless carrier stays for flapMemory.
-type flap struct {
-	ended time.Time
-	down  time.Duration
-}
-
-const flapMemory = 2 * Settle
 
 // has reports whether a resource is a virtual IP on a known interface without carrier.
 func (l *loss) has(resource int) bool {
@@ -103,7 +98,7 @@ func (l *loss) has(resource int) bool {
 
 // New returns a Tracker that knows nothing yet.
 func New(layout *model.Layout, keepalive time.Duration, cluster Cluster, log model.Logger) *Tracker {
-	return &Tracker{Layout: layout, keepalive: keepalive, cluster: cluster, log: log, flaps: map[int]flap{}, nodes: make([]nodeCarrier, len(layout.Nodes))}
+	return &Tracker{Layout: layout, keepalive: keepalive, cluster: cluster, log: log, ended: map[int]*loss{}, nodes: make([]nodeCarrier, len(layout.Nodes))}
 }
 
 // Set replaces what lacks carrier on this node: virtual IPs, heartbeat links, and the replication of groups.
@@ -117,10 +112,11 @@ func (t *Tracker) Set(addresses []model.LostCarrier, links []string, replication
 		if lost[a.Group] == nil {
 			l := loss{since: t.cluster.Now()}
 			if old := t.lost[a.Group]; old != nil {
-				l.since, l.earlier, l.tries, l.retryAt = old.since, old.earlier, old.tries, old.retryAt
-			} else if f := t.flaps[a.Group]; l.since.Sub(f.ended) < flapMemory {
-				l.earlier = f.down
+				l.since, l.flaps, l.earlier, l.tries, l.retryAt = old.since, old.flaps, old.earlier, old.tries, old.retryAt
+			} else if old := t.endedWithin(a.Group, FlapMemory); old != nil {
+				l.flaps, l.earlier, l.tries, l.retryAt = old.flaps+1, old.earlier+old.until.Sub(old.since), old.tries, old.retryAt
 			}
+			l.unreplicated = slices.ContainsFunc(t.cluster.Together(a.Group), func(g int) bool { return slices.Contains(replication, g) })
 			lost[a.Group], letters[a.Group] = &l, down
 		}
 		lost[a.Group].addresses = append(lost[a.Group].addresses, a)
@@ -131,12 +127,13 @@ func (t *Tracker) Set(addresses []model.LostCarrier, links []string, replication
 		}
 	}
 	for g, old := range t.lost {
-		if now := t.cluster.Now(); lost[g] == nil {
-			t.flaps[g] = flap{now, old.earlier + now.Sub(old.since)}
+		if lost[g] == nil {
+			t.regainedAt = t.cluster.Now()
+			old.until, t.ended[g] = t.regainedAt, old
 		}
 	}
 	t.nodes[t.Self].letters = string(letters)
-	t.links, t.replication, t.lost, t.lookAt = links, replication, lost, time.Time{}
+	t.links, t.lost, t.lookAt = links, lost, time.Time{}
 }
 
 // Receive takes a peer's letters. They mean nothing unless both nodes have the same haresources.
@@ -185,9 +182,9 @@ func (t *Tracker) regained(node int, groups []int) (at time.Time) {
 	return at
 }
 
-// AllowsFailback is false while the preferred node lacks carrier, and briefly after it has returned.
+// AllowsFailback is false while the preferred node lacks carrier, and until that has stayed for a while.
 func (t *Tracker) AllowsFailback(preferred int, groups []int) bool {
-	return !t.Lacks(preferred, groups...) && !t.Settling(preferred, groups)
+	return !t.Lacks(preferred, groups...) && !t.Settling(preferred, groups) && !t.PeerUnsteady(preferred)
 }
 
 // Settling reports whether a peer has only just regained carrier. If a switch has returned, this node will follow.
@@ -198,17 +195,18 @@ func (t *Tracker) Settling(peer int, groups []int) bool {
 // LinkDown reports whether a heartbeat link lacks carrier. The kernel loops our own broadcasts back even then.
 func (t *Tracker) LinkDown(name string) bool { return slices.Contains(t.links, name) }
 
-// unreachable returns the virtual IPs of a running group that clients cannot reach. It omits those without a known
-// interface: their script has started them, so it has put them somewhere that we do not know.
-func (t *Tracker) unreachable(g int) (list []model.LostCarrier) {
+// unreachable returns the virtual IPs of a running group that clients cannot reach.
+func (t *Tracker) unreachable(g int) []model.LostCarrier {
 	if l := t.lost[g]; l != nil && t.cluster.Running(g) {
-		for _, a := range l.addresses {
-			if a.Interface != "" {
-				list = append(list, a)
-			}
-		}
+		return l.located()
 	}
-	return list
+	return nil
+}
+
+// located omits the addresses without a known interface: their script has started them, so it has put them somewhere
+// that we do not know.
+func (l *loss) located() []model.LostCarrier {
+	return slices.DeleteFunc(slices.Clone(l.addresses), func(a model.LostCarrier) bool { return a.Interface == "" })
 }
 
 // GroupUnreachable reports whether clients cannot reach some virtual IP of a group that runs here.

@@ -152,5 +152,10 @@ func (c *Client) ChangedAt() time.Time { return c.changedAt }
 // Elected reports whether this node is alone because it has won the vote.
 func (c *Client) Elected() bool { return c.tenure == elected }
 
+// LeavesVoteFree reports whether the peer could win the vote: no node has it, and this node has not requested it.
+func (c *Client) LeavesVoteFree() bool {
+	return c.state.MayAsk() && c.holder == "" && c.op != quorum.Take
+}
+
 // HoldsVote reports whether the witness has named this node as the holder since it became alone.
 func (c *Client) HoldsVote() bool { return c.tenure != noVote }

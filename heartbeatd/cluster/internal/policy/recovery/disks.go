@@ -58,7 +58,7 @@ func (rr *Rules) Evacuate() {
 		if state.Retry.Failures > 0 && rr.storage.MirrorsWith(g).InSync() {
 			state.Retry.Reset()
 		}
-		if d.Verdict == arbiter.Stay || rr.clock.Now.Sub(state.Since) < wait || rr.roster.PeerLate() {
+		if d.Verdict == arbiter.Stay || rr.clock.Now.Sub(state.Since) < wait || rr.roster.PeerLate() && !e.CableFlaps {
 			continue
 		}
 		why := d.Reason.AboutMirror(rr.roster.Other().Name, resource)
@@ -120,6 +120,7 @@ func (rr *Rules) storageEvidence(g int) (e arbiter.Storage, resource string) {
 			e.Unrecorded = e.Unrecorded || m.WaitsFor == arbiter.WaitsForRecord
 		}
 	}
+	e.CableFlaps = rr.storage.CableFlaps(g)
 	e.Recovering = rr.services.Failing(g) && rr.groups.Jobs.Pending(g)
 	if e == (arbiter.Storage{}) || rr.clock.Now.Before(p.GraceUntil) { // After a pause of this machine, the evidence is old.
 		return e, resource

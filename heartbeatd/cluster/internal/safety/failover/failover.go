@@ -31,6 +31,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/witnessclient"
@@ -86,6 +87,7 @@ type Controller struct {
 	roster    *roster.Roster
 	groups    *groups.Table
 	clientnet *clientnet.Network
+	carriers  *carrier.Tracker
 	reports   *reports.Exchange
 	votes     *votes.Tally
 	storage   *storage.State
@@ -102,6 +104,7 @@ type Deps struct {
 	Roster    *roster.Roster
 	Groups    *groups.Table
 	ClientNet *clientnet.Network
+	Carriers  *carrier.Tracker
 	Reports   *reports.Exchange
 	Votes     *votes.Tally
 	Storage   *storage.State
@@ -113,7 +116,7 @@ type Deps struct {
 // New returns the initial state.
 func New(d Deps) *Controller {
 	return &Controller{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, clientnet: d.ClientNet,
-		reports: d.Reports, votes: d.Votes, storage: d.Storage, witness: d.Witness, policy: d.Policy, out: d.Out}
+		carriers: d.Carriers, reports: d.Reports, votes: d.Votes, storage: d.Storage, witness: d.Witness, policy: d.Policy, out: d.Out}
 }
 
 // SkipWait ends wait_for_peer before it has begun.

@@ -79,6 +79,7 @@ func (st *State) ReceiveCopies(p *roster.Peer, status *message.Message) {
 func (st *State) Tracking(m *copies.Mirror) *arbiter.Tracking {
 	p := st.roster.Other()
 	t := &arbiter.Tracking{Copy: m.Copy, Now: st.clock.Now, PeerLate: st.roster.PeerLate()}
+	t.PeerLate = t.PeerLate || st.carriers.MayFlap(st.cfg.Layout.GroupIndex(m.Group), p.Index)
 	t.Lease, t.PeerLease = st.Copies.LeasesOf(m)
 	if st.roster.Partner() != nil && st.votes.Enforced() && !st.witness.State().Keeps() { // The peer may be able to get the vote.
 		t.PeerLease = 0
@@ -168,6 +169,16 @@ func (st *State) LeaseResumesWrites() bool {
 	return st.Copies != nil && st.Mirrors.Primary() && !slices.ContainsFunc(st.Tracked(), func(m *copies.Mirror) bool {
 		return m.Peer.Barred || st.Tracking(m).PeerLeaseEnd().IsZero()
 	})
+}
+
+// CableFlaps returns arbiter.Storage.CableFlaps. A reset is of no use if the peer then waits for the operator, or
+// cannot get the vote.
+func (st *State) CableFlaps(g int) bool {
+	p := st.roster.Other()
+	if !st.carriers.FlapsWithReplication(g, p.Index) || st.votes.Unproven(p) {
+		return false
+	}
+	return st.roster.Partner() == nil || st.witness.LeavesVoteFree() && (st.cfg.Fencing || st.votes.MustStop())
 }
 
 // PeerOverratesCopy reports whether the peer may take an out-of-date copy for current. Without track_copies, only a new

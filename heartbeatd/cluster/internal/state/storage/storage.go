@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/arbiter"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/carrier"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/copies"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/eventlog"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mechanism/mirror"
@@ -60,6 +61,7 @@ type State struct {
 	roster    *roster.Roster
 	groups    *groups.Table
 	clientnet *clientnet.Network
+	carriers  *carrier.Tracker
 	votes     *votes.Tally
 	counter   *statecount.Counter
 	witness   *witnessclient.Client
@@ -75,6 +77,7 @@ type Deps struct {
 	Roster    *roster.Roster
 	Groups    *groups.Table
 	ClientNet *clientnet.Network
+	Carriers  *carrier.Tracker
 	Votes     *votes.Tally
 	Counter   *statecount.Counter
 	Witness   *witnessclient.Client
@@ -85,7 +88,7 @@ type Deps struct {
 // New returns the initial state.
 func New(d Deps) *State {
 	return &State{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, clientnet: d.ClientNet,
-		votes: d.Votes, counter: d.Counter, witness: d.Witness, policy: d.Policy, out: d.Out}
+		carriers: d.Carriers, votes: d.Votes, counter: d.Counter, witness: d.Witness, policy: d.Policy, out: d.Out}
 }
 
 // SoleOwner returns arbiter.Agreement.SoleOwner. A peer with a fence device could still win a group that needs no mirror.
