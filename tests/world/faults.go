@@ -78,6 +78,7 @@ var faults = map[string]func(w *World, m *machine, f Fault){
 	"cut bmc":        func(w *World, m *machine, f Fault) { w.cut(f.For, f.String(), &w.cables.bmc[m.i]) },
 	"cut witness":    func(w *World, _ *machine, f Fault) { w.cut(f.For, f.String(), &w.cables.witness) },
 	"cut data":       func(w *World, m *machine, f Fault) { w.cut(f.For, f.String(), w.dataCables(m)...) },
+	"flap data":      flapData,
 	"isolate": func(w *World, m *machine, f Fault) {
 		w.cut(f.For, f.String(), append(w.dataCables(m), &w.cables.management[m.i])...)
 	},
@@ -153,6 +154,18 @@ func (w *World) both(way *[2]int) []*int { return []*int{&way[0], &way[1]} }
 
 func (w *World) dataCables(m *machine) []*int {
 	return append(w.both(&w.cables.repl), &w.cables.ethIn[m.i], &w.cables.ethOut[m.i])
+}
+
+// flapData cuts the data cables of a machine again and again, in no fixed rhythm.
+func flapData(w *World, m *machine, f Fault) {
+	if f.For <= 0 || w.calm {
+		return
+	}
+	down := w.Between(second/2, 7*second)
+	period := down + w.Between(second/2, 3*second)
+	w.cut(down, f.String(), w.dataCables(m)...)
+	f.For -= period
+	w.After(period, func() { flapData(w, m, f) })
 }
 
 // breakMachine powers a machine off, and nothing can power it on before the fault ends.

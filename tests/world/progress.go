@@ -70,7 +70,7 @@ func DrawSetup(setup string, seed uint64) Config {
 		"cut replication", "cut replication", "cut data", "cut everything", "cut everything", "cut heartbeat", "cut management", "cut bmc", "cut witness", "isolate", "cut switch",
 		"fail disk", "hang disk", "fail controller", "hang controller", "hang state disk", "rack", "reboot witness", "slow bmcs",
 		"oom", "crash daemons", "fail service", "hang service", "cut eth", "partition", "maintenance", "maintenance",
-		"pause vm", "pause vm", "suspend vm", "suspend vm", "pause witness",
+		"pause vm", "pause vm", "suspend vm", "suspend vm", "pause witness", "flap data", "flap data",
 	}
 	if setup == Rented {
 		kinds = append(kinds, "drop eth", "drop eth", "drop eth", "cut eth in", "cut eth out", "stop balancer", "stop balancer")
