@@ -27,6 +27,7 @@ type fact struct {
 // These are the first words of facts. A pattern with another word is refused, because a misspelt "never" would pass.
 var (
 	actionKinds = strings.Fields(`send job fence log alert probe suspect may_continue was_reset reset_lied announce remember run_rc exit reexec emergency disarm_watchdog
+		connect_copy disconnect_copy
 		ask_witness quorum_taken maintain_done by_hand_done cleanup_done links_reset drop_ask check_off probe_fence power_on abort_fence pause_groups resume_groups`)
 	viewKinds = strings.Fields("self peer link group trouble cause warning failure check mirror drift counter witness serving switchover")
 )

@@ -44,6 +44,7 @@ func (n *Node) copyTimers() {
 			n.storage.ClaimCopy(m)
 		}
 		n.recovery.Evacuate()
+		n.storage.Isolate(n.witness.State().Takes() && n.failover.Suppresses(n.roster.Other()))
 	}
 	n.recovery.ReleaseStale()
 	if records, due := n.storage.NextWrite(n.clock.Now); due {
@@ -91,11 +92,16 @@ type OutdateCopy struct{ Resource string }
 // ConnectCopy lets a StandAlone DRBD resource look for its peer again. Nothing waits for it.
 type ConnectCopy struct{ Resource string }
 
-func (ConnectCopy) action()  {}
-func (WatchClients) action() {}
-func (ClientArrived) event() {}
-func (OutdateCopy) action()  {}
+// DisconnectCopy makes a DRBD resource StandAlone. Nothing waits for it.
+type DisconnectCopy struct{ Resource string }
 
-func (o outlet) WatchClients(groups []int) { o.n.do(WatchClients{Groups: groups}) }
-func (o outlet) Outdate(resource string)   { o.n.do(OutdateCopy{Resource: resource}) }
-func (o outlet) Connect(resource string)   { o.n.do(ConnectCopy{Resource: resource}) }
+func (ConnectCopy) action()    {}
+func (DisconnectCopy) action() {}
+func (WatchClients) action()   {}
+func (ClientArrived) event()   {}
+func (OutdateCopy) action()    {}
+
+func (o outlet) WatchClients(groups []int)  { o.n.do(WatchClients{Groups: groups}) }
+func (o outlet) Outdate(resource string)    { o.n.do(OutdateCopy{Resource: resource}) }
+func (o outlet) Disconnect(resource string) { o.n.do(DisconnectCopy{Resource: resource}) }
+func (o outlet) Connect(resource string)    { o.n.do(ConnectCopy{Resource: resource}) }

@@ -177,8 +177,8 @@ func (n *Node) beginReload() {
 }
 
 func (n *Node) tryReload() {
-	// The next incarnation would know nothing of a queued job, a deferred start or a running fence agent.
-	unfinished := !n.groups.Jobs.Idle() || n.gate.OwesStart() || n.failover.SuccessorBeingFenced() != nil
+	// The next incarnation would know nothing of a queued job, a deferred start, a running fence agent or an isolated mirror.
+	unfinished := !n.groups.Jobs.Idle() || n.gate.OwesStart() || n.failover.SuccessorBeingFenced() != nil || n.storage.Isolates()
 	if unfinished || !n.life.Joined || !n.policy.Idle() {
 		n.shutdown.at = n.clock.Now.Add(reloadPoll)
 		return

@@ -102,6 +102,8 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.loop.Go(func() { d.drbdadm("outdate", a.Resource, "a promotion by hand would use old data") })
 		case cluster.ConnectCopy:
 			d.loop.Go(func() { d.drbdadm("connect", a.Resource, "the boot of the peer may wait for this node") })
+		case cluster.DisconnectCopy:
+			d.loop.Go(func() { d.drbdadm("disconnect", a.Resource, "a resync may delay the failover") })
 		case cluster.RecallStandby:
 			d.mirrors.RecallStandby(a.Resource)
 		case cluster.Announce:

@@ -264,7 +264,7 @@ func deaf(match string) effect {
 
 // flap pulls the client cable for less than a port needs to renegotiate, until the service has moved or a minute has passed.
 func flap(c *cluster, m *machines.Machine, on bool) (err error) {
-	for end := time.Now().Add(time.Minute); on && c.owns(m) && time.Now().Before(end); time.Sleep(time.Second) {
+	for end := time.Now().Add(time.Minute); on && !c.owns(c.peer(m)) && time.Now().Before(end); time.Sleep(time.Second) {
 		err = errors.Join(err, m.PullCable(machines.ClientNet, true))
 		time.Sleep(3500 * time.Millisecond)
 		err = errors.Join(err, m.PullCable(machines.ClientNet, false))

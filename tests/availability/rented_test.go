@@ -103,7 +103,7 @@ func rentedFaults(s setup, list []fault) []fault {
 		return slices.DeleteFunc(list, func(f fault) bool { return f.role != active || !f.is("client-cable", "client-drops") })
 	}
 	return append(list,
-		fault{name: "client-flaps", role: active, effect: together(flap, requireFailover), watch: briefly},
+		fault{name: "client-flaps", role: active, effect: flapOnlyCable, watch: briefly},
 		fault{name: "client-lossy", role: standby, effect: together(losePackets(30), readmit)},
 		fault{name: "client-lossy", role: active, effect: together(losePackets(30), together(followAdvice, readmit)), total: true},
 		fault{name: "balancer-off", role: both, effect: stopBalancer, total: true, stays: true, lasts: defaultWatch, watch: steady},
@@ -122,12 +122,14 @@ func losePackets(percent int) effect {
 	}
 }
 
-// requireFailover is needed beside the limit of the outage, because a commit may fall between two flaps.
-func requireFailover(c *cluster, m *machines.Machine, on bool) error {
-	if on && c.owns(m) {
-		return fmt.Errorf("the service has stayed on the node whose cable flaps:\n%s", c.status())
+// flapOnlyCable lets the node boot before its peer has taken over. The limit of the outage would not show that there is no
+// failover, because a commit may fall between two flaps.
+func flapOnlyCable(c *cluster, m *machines.Machine, on bool) error {
+	c.setSlowBoot(false)
+	if err := flap(c, m, on); err != nil || !on || c.owns(c.peer(m)) {
+		return err
 	}
-	return nil
+	return fmt.Errorf("the service has not left the node whose cable flaps:\n%s", c.status())
 }
 
 // lossyRemedy is that of the runbook for a lossy active node, first for the standby. The test reads it there.

@@ -15,7 +15,7 @@ func TestClientCableWithAndWithoutReplication(t *testing.T) {
 	c.Must(a.Cable(1, false))
 	c.Must(a.Cable(0, false))
 	c.Wait(limit, "the reason why the service stays", func() bool {
-		return strings.Contains(strings.Join(strings.Fields(a.Run("hb_mon", "-s").Out), " "), "DRBD disk may not be up to date")
+		return strings.Contains(strings.Join(strings.Fields(a.Run("hb_mon", "-s").Out), " "), "the replication has no carrier either")
 	})
 	c.Must(a.Cable(1, true))
 	c.movedTo(b)

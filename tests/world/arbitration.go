@@ -123,6 +123,12 @@ func (h *heart) arbitrationAction(a cluster.Action) {
 				h.soon(func() { p.Connect(h.m.i) })
 			}
 		}
+	case cluster.DisconnectCopy:
+		for g, p := range h.m.w.pairs {
+			if name(g) == a.Resource {
+				h.soon(func() { p.Disconnect(h.m.i) })
+			}
+		}
 	case cluster.ProbeFence:
 		h.askPower(a)
 	case cluster.PowerOn:

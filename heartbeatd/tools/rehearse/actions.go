@@ -65,7 +65,7 @@ func (m *machine) carryOut(a cluster.Action) {
 	case cluster.CancelPromotions:
 		m.cancelledIn = m.run
 	case cluster.RecallStandby: // No simulated copy is evicted.
-	case cluster.WatchClients, cluster.OutdateCopy, cluster.ConnectCopy: // There is no traffic, and the record of a stale copy is enough.
+	case cluster.WatchClients, cluster.OutdateCopy, cluster.ConnectCopy, cluster.DisconnectCopy: // There is no traffic, and the record of a stale copy is enough.
 	case cluster.MayContinue: // The simulated fence-peer handler polls.
 	case cluster.DropAsk, cluster.ResetLied, cluster.NoteUnwritten: // Checks answer at once, fence devices do not lie, and disks work.
 	case cluster.SendTo, cluster.RememberPeerAddrs, cluster.RememberDecrypting: // There are no clones and no older peers.

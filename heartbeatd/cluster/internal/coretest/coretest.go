@@ -116,6 +116,7 @@ func (stub) AlertFenced(_, _ string)          {}
 func (stub) AlertNotFenced(_, _ string)       {}
 func (stub) Fenced(string)                    {}
 func (stub) ResumeStop()                      {}
+func (stub) Disconnect(string)                {}
 func (stub) Connect(string)                   {}
 func (stub) Outdate(string)                   {}
 func (stub) WatchClients([]int)               {}

@@ -86,7 +86,10 @@ func (t *Tracker) obstacle(g int) string {
 	case t.cluster.FailoverForbidden():
 		return `no failover with "emergency exit": run hb standby`
 	}
-	if t.acute(g).unreplicated || !t.cluster.PeerHasData(g) {
+	if t.acute(g).unreplicated {
+		return "no switchover while the replication has no carrier either"
+	}
+	if !t.cluster.PeerHasData(g) {
 		return "no failover: the peer's DRBD disk may not be up to date"
 	}
 	obstacle := "no failover: no other node has carrier and can run the group"

@@ -11,7 +11,7 @@ import (
 // taken over or cannot. The peer would otherwise return, start its groups again, and be lost again. Dropping is
 // safe, because a network may do the same. A fence device needs none of this: it ends the peer's incarnation in time.
 func (f *Controller) Suppresses(p *roster.Peer) bool {
-	if !p.Failed() || p != f.roster.Partner() || f.cfg.Fencing || !f.votes.Enforced() || f.life.InMaintenance() {
+	if !p.Failed() || p != f.roster.Partner() || f.cfg.Fencing || !f.votes.Enforced() || f.life.InMaintenance() || f.life.Stopping() {
 		return false
 	}
 	lostSoonAfter := func(at time.Time) bool { return p.LastStatus.Before(at.Add(carrier.FlapMemory)) }

@@ -34,6 +34,7 @@ type Policy interface {
 // Outlet is what this package can request of the node.
 type Outlet interface {
 	Connect(resource string)
+	Disconnect(resource string)
 	Emergency(reason string)
 	MayContinue(node int)
 	Outdate(resource string)
@@ -53,6 +54,7 @@ type State struct {
 	Reverted     bool                 // This incarnation has found that its state directory went back in time.
 	flaggedAt    time.Time            // Its last status with fieldGivesWay was sent at this time.
 	replicatedAt map[string]time.Time // Each DRBD resource was last known to be in sync at this time.
+	isolated     map[string]time.Time // Isolate has disconnected each of these resources at this time.
 
 	cfg       *settings.Config
 	clock     *model.Clock
@@ -88,7 +90,8 @@ type Deps struct {
 // New returns the initial state.
 func New(d Deps) *State {
 	return &State{cfg: d.Conf, clock: d.Clock, log: d.Log, life: d.Life, roster: d.Roster, groups: d.Groups, clientnet: d.ClientNet,
-		carriers: d.Carriers, votes: d.Votes, counter: d.Counter, witness: d.Witness, policy: d.Policy, out: d.Out}
+		carriers: d.Carriers, votes: d.Votes, counter: d.Counter, witness: d.Witness, policy: d.Policy, out: d.Out,
+		isolated: map[string]time.Time{}}
 }
 
 // SoleOwner returns arbiter.Agreement.SoleOwner. A peer with a fence device could still win a group that needs no mirror.
