@@ -44,7 +44,7 @@ func (n *Node) copyTimers() {
 			n.storage.ClaimCopy(m)
 		}
 		n.recovery.Evacuate()
-		n.storage.Isolate(n.witness.State().Takes() && n.failover.Suppresses(n.roster.Other()))
+		n.failover.IsolateMirrors()
 	}
 	n.recovery.ReleaseStale()
 	if records, due := n.storage.NextWrite(n.clock.Now); due {

@@ -57,12 +57,15 @@ func TestOtherFlapsResetNoNode(t *testing.T) {
 	const limit = 40 * time.Second
 	eachRhythm(t, func(t *testing.T, setup string, r rhythm) {
 		n := r.within(limit)
-		for name, faults := range map[string][]world.Fault{
+		cases := map[string][]world.Fault{
 			"the switch":  r.flaps(n, "cut switch", active),
 			"both cables": slices.Concat(r.flaps(n, "cut data", active), r.flaps(n, "cut data", standby)),
 			"the standby": r.flaps(n, "cut data", standby),
-			"only twice":  r.flaps(2, "cut data", active),
-		} {
+		}
+		if r.down < world.Arbitrated(setup, 1).Deadtime { // A longer loss can cost the active node the vote.
+			cases["only twice"] = r.flaps(2, "cut data", active)
+		}
+		for name, faults := range cases {
 			if stats := survive(t, setup, world.Progress{From: faultAt + limit, Outage: 15 * time.Second}, faults...); stats.Reboots > 0 {
 				t.Errorf("%s: %d nodes have reset themselves", name, stats.Reboots)
 			}

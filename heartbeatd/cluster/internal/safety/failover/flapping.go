@@ -11,6 +11,15 @@ import (
 // taken over or cannot. The peer would otherwise return, start its groups again, and be lost again. Dropping is
 // safe, because a network may do the same. A fence device needs none of this: it ends the peer's incarnation in time.
 func (f *Controller) Suppresses(p *roster.Peer) bool {
+	return f.waitsToReplace(p) || p.Failed() && f.storage.Isolates() // A late claim of the peer would bar the promotion.
+}
+
+// IsolateMirrors keeps DRBD away from such a peer too, once that has lost the vote.
+func (f *Controller) IsolateMirrors() {
+	f.storage.Isolate(f.witness.State().Takes() && f.waitsToReplace(f.roster.Other()))
+}
+
+func (f *Controller) waitsToReplace(p *roster.Peer) bool {
 	if !p.Failed() || p != f.roster.Partner() || f.cfg.Fencing || !f.votes.Enforced() || f.life.InMaintenance() || f.life.Stopping() {
 		return false
 	}

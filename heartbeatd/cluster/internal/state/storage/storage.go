@@ -54,7 +54,7 @@ type State struct {
 	Reverted     bool                 // This incarnation has found that its state directory went back in time.
 	flaggedAt    time.Time            // Its last status with fieldGivesWay was sent at this time.
 	replicatedAt map[string]time.Time // Each DRBD resource was last known to be in sync at this time.
-	isolated     map[string]time.Time // Isolate has disconnected each of these resources at this time.
+	isolated     map[string]time.Time // Isolate has disconnected these resources, and last had a reason at this time.
 
 	cfg       *settings.Config
 	clock     *model.Clock
