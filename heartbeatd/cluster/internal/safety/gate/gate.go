@@ -46,6 +46,7 @@ import (
 type Policy interface {
 	StartEnded(failed []int)
 	SendsReports() bool
+	PerGroup() bool
 	Owner(g int) (w model.Ownership, owner string)
 	Holds(g int) bool
 	Permits(g int) bool
@@ -165,8 +166,9 @@ func (t *Gate) LineBlocker(g int) Blocker {
 	case t.storage.AwaitsCopyReport(g):
 		return Blocker{Reason: problem.ReasonMissingReport, Peer: t.roster.Other()}
 	}
+	perGroup := len(t.roster.Nodes) == 2 && (t.cfg.PerGroup || t.policy.PerGroup()) // The policy changes only when the peer is heard.
 	for _, p := range t.roster.Others {
-		awaited := len(t.roster.Nodes) == 2 && t.cfg.PerGroup && t.failover.Awaits(p) && t.roster.Allowed(p, g) // This applies after a reload too.
+		awaited := perGroup && t.failover.Awaits(p) && t.roster.Allowed(p, g) // This applies after a reload too.
 		if awaited || !p.RunsNothing() && t.policy.MayRun(p, g) {
 			return Blocker{Reason: t.peerReason(p, g), Peer: p}
 		}
